@@ -10,10 +10,12 @@ import subprocess
 import tarfile
 
 from tests.support.backlogs import PAGED, backlog
+from tests.support.clients import confirming
 from tests.support.cluster import Cluster
-from tests.support.mirrored import await_members, declared, fill, numbered
+from tests.support.mirrored import await_members, declared, fill, numbered, serves
 from tests.support.paths import BUILD
 from tests.support.ports import free_port
+from tests.support.waiting import wait_for
 
 ARCHIVES = pathlib.Path(__file__).parent / "baselines"
 # A node stores the ports of its peers, so they must be the same in every run. free_port() never returns these.
@@ -26,8 +28,10 @@ QUEUES = {
     "partitioned": {"x-partitions": 3},
     "partitioned-quorum": {"x-queue-type": "quorum", "x-partitions": 2},
 }
+# Since 0.6.0. The window is a number of keys, so that they do not expire in the archive.
+DEDUPLICATING = {"x-queue-type": "quorum", "x-message-deduplication": True, "x-cache-size": 100}
 BODIES = numbered(20)
-ACKED = 5  # of the bodies in "classic", "quorum" and "mirrored"
+ACKED = 5  # of the bodies in "classic", "quorum", "mirrored" and "deduplicating"
 PAGED_COUNT = 2000
 DELAY_MS = 20_000  # longer than the rest of write()
 
@@ -64,14 +68,24 @@ def define(node):
     channel.bind("due", "later")
     for queue, arguments in QUEUES.items():
         node.declare(queue=queue, durable=True, arguments=arguments)
+    node.declare(queue="deduplicating", durable=True, arguments=DEDUPLICATING)
+
+
+def publish_keys(node, bodies):
+    """Publishes each body to the queue "deduplicating", with itself as its key."""
+    channel = confirming(node.channel())
+    wait_for(lambda: serves(node.channel(), "deduplicating"), what="the deduplicating queue serves")
+    for body in bodies:
+        channel.publish_confirmed("deduplicating", body, delivery_mode=2, headers={"x-deduplication-header": body.decode()})
 
 
 def add_messages(node):
     for queue in *QUEUES, "mirrored":
         fill(node, BODIES, queue)
+    publish_keys(node, BODIES)
     backlog(node, "paged", PAGED_COUNT, 200)
     channel = node.channel()
-    for queue in "classic", "quorum", "mirrored":
+    for queue in "classic", "quorum", "mirrored", "deduplicating":
         for _ in range(ACKED):
             channel.send("basic.ack", delivery_tag=channel.call("basic.get", queue=queue).delivery_tag)
     channel.call("confirm.select")
@@ -94,7 +108,7 @@ def write(archive):
         cluster.await_running(*nodes)
         declared(nodes, "mirrored")
         define(a)
-        for queue in "quorum", "stream":
+        for queue in "quorum", "stream", "deduplicating":
             await_members(a, "abc", queue)
         add_messages(a)
         a.ctl("backup", cluster.folder / "backup")

@@ -4,7 +4,7 @@ import subprocess
 
 import pytest
 
-from tests.scenarios.upgrade.baseline import ACKED, ARCHIVES, BODIES, PAGED_COUNT, nodes_of
+from tests.scenarios.upgrade.baseline import ACKED, ARCHIVES, BODIES, PAGED_COUNT, nodes_of, publish_keys
 from tests.support.backlogs import depth
 from tests.support.mirrored import await_equal_copies, drained, fill, serves
 from tests.support.waiting import wait_for
@@ -49,6 +49,14 @@ def check_messages(node):
     assert drained(node, "due") == [b"delayed"]
 
 
+def check_deduplication_keys(node, archive):
+    """Only for data directories, because a backup does not contain the keys."""
+    if archive.name.startswith(("0.4.", "0.5.")):
+        return
+    publish_keys(node, [*BODIES, b"new"])
+    assert drained(node, "deduplicating") == [*BODIES[ACKED:], b"new"]
+
+
 @pytest.mark.xdist_group("baseline_ports")  # the nodes of all archives have the same ports
 def test_data_directories_of_a_release_open(cluster, archive):
     """Three nodes start with the directories of a released version, and have its definitions and messages."""
@@ -61,6 +69,7 @@ def test_data_directories_of_a_release_open(cluster, archive):
         await_equal_copies(a, 3, queue)
     check_definitions(a)
     check_messages(a)
+    check_deduplication_keys(a, archive)
     assert not any("damage" in node.log() for node in nodes)
 
 
