@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "broker/catalog/assignment/members.hpp"
+#include "broker/catalog/assignment/mirror_spec.hpp"
 #include "broker/catalog/assignment/moves.hpp"
 #include "broker/catalog/assignment/zones.hpp"
 
@@ -14,6 +15,15 @@ namespace {
 
 // Reading one queue, in units of WorkBudget.
 constexpr std::uint64_t kReadQueueUnits = 60;
+
+// A former owner that was unhealthy can remain as such a mirror. If a rebalance made it the owner again, the policy
+// would take the queue back at once.
+bool has_mirror_outside_policy(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
+  if (!broker::has_fixed_nodes(catalog, queue)) return false;
+  const broker::MirrorSpec spec = broker::mirror_spec(catalog, catalog.policy_of(queue.ref.id).get());
+  return spec.mode == broker::MirrorSpec::Mode::nodes &&
+         std::ranges::any_of(queue.mirrors, [&](NodeId node) { return !contains(spec.nodes, node); });
+}
 
 std::optional<Regex> compiled_unless_empty(const std::string& pattern) {
   if (pattern.empty()) return std::nullopt;
@@ -122,7 +132,7 @@ void LayoutReader::read_queue(const broker::Catalog& catalog, const broker::Queu
   read.is_available = is_queue_available(catalog, queue) && !contains(request_.unreachable, queue.owner);
   read.is_moving = is_moving(catalog, queue);
   read.is_blocked = !read.is_moving && (!queue.group->joining.empty() || !queue.group->leaving.empty());
-  read.is_selected = !read.is_temporary && is_selected(catalog, queue);
+  read.is_selected = !read.is_temporary && is_selected(catalog, queue) && !has_mirror_outside_policy(catalog, queue);
   if (queue.has_members() && (request_.restores_members || (read.is_selected && !layout_.keeps_copies)))
     read.wanted_copies = target_members(catalog, queue, request_.target_group_size);
   if (const auto space = request_.space.find(queue.owner); space != request_.space.end())
