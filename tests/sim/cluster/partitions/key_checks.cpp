@@ -30,6 +30,9 @@ void KeyChecks::on_delivered(std::size_t number, Party consumer, bool redelivere
     return;
   }
   message.first_delivery = ++first_deliveries_;
+  // An owner may have merged this message from a node that returned late, after its key had moved
+  // (docs/known-issues.md).
+  if (redelivered && may_repeat_unflagged_) return;
   message.holder = consumer;
   for (const std::size_t other : by_key_[message.key])
     if (const Party holder = messages_[other].holder; holder != 0 && holder != consumer && !message.key.empty())
