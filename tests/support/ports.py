@@ -23,6 +23,8 @@ def free_port(offset=0):
     """Returns a port without a listener.
 
     No test program gets it, or the one `offset` above it, again before this process ends.
+    The listener must set SO_REUSEADDR, because connections of an earlier test may still be in TIME_WAIT on the port.
+    A server inside the test process needs no reservation, and binds port 0 instead.
     """
     with _reserving:
         for port in random.SystemRandom().sample(PORTS[: len(PORTS) - offset], 100):

@@ -15,8 +15,6 @@ import urllib.parse
 import jwt
 from cryptography.hazmat.primitives.asymmetric import rsa
 
-from tests.support.ports import free_port
-
 EVERYTHING = "configure:*/* write:*/*/* read:*/*/*"
 
 
@@ -30,7 +28,7 @@ def scripted_server(response):
                 while self.request.recv(65536):
                     self.request.sendall(response)
 
-    with socketserver.ThreadingTCPServer(("127.0.0.1", free_port()), Handler) as server:
+    with socketserver.ThreadingTCPServer(("127.0.0.1", 0), Handler) as server:
         server.daemon_threads = True
         threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
         yield server.server_address[1]
@@ -45,7 +43,7 @@ class Server:
         self.requests = []  # the path and the fields of each
         self.is_awake = threading.Event()  # while it is clear, requests get no answer
         self.is_awake.set()
-        listener = http.server.ThreadingHTTPServer(("127.0.0.1", free_port()), self.handler_class())
+        listener = http.server.ThreadingHTTPServer(("127.0.0.1", 0), self.handler_class())
         listener.socket.listen(256)
         listener.handle_error = lambda *_: None
         if authority:
