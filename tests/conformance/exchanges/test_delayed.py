@@ -94,7 +94,7 @@ def test_held_message_keeps_its_bcc_if_a_queue_gets_it_too(broker, in_transactio
 
 @pytest.mark.target_only
 def test_history_does_not_keep_the_bcc_of_a_held_message(broker):
-    """A recent-history exchange stores a transactional message without the BCC that its delayed copy needs."""
+    """If a transactional publish reaches a recent-history exchange and a delayed exchange, the history omits its BCC header."""
     channel = broker.channel()
     front, history = channel.exchange("fanout"), channel.exchange("x-recent-history")
     for exchange in (history, delayed(channel, "direct")):

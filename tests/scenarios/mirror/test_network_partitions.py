@@ -209,8 +209,8 @@ def test_queue_of_the_losing_side_is_declared_again(cluster):
 
 @pytest.mark.parametrize("if_empty", [True, False])
 def test_only_an_unconditional_deletion_discards_the_messages_of_the_losing_side(cluster, if_empty):
-    """A queue that the winning side has deleted as empty returns with the losing side's messages, even if the winner has
-    restarted. One that it has deleted without a condition stays deleted."""
+    """After a split brain, a queue deleted with if-empty is redeclared with the losing side's messages, even if the
+    winning node has restarted. A queue deleted unconditionally stays deleted."""
     a, b = declared(namespaced_nodes(cluster, "ab", SHORT_WAIT))
     with cut((a, b)):
         publish_on_each_side(([a], [b]), ([], AT_B))
