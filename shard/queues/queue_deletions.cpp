@@ -7,6 +7,7 @@
 
 #include "base/limits.hpp"
 #include "base/text/words.hpp"
+#include "broker/catalog/assignment/moves.hpp"
 #include "broker/catalog/checks.hpp"
 
 namespace warren::shard {
@@ -25,9 +26,28 @@ std::string automatic_deletion_text(const broker::Catalog& catalog, const broker
                                                             : "it is auto-delete and its last consumer has left");
 }
 
+// Returns a node whose replica may have messages that damage has taken from the queue, or null. Until that replica is
+// merged, the queue cannot know whether it is empty.
+const broker::NodeDefinition* find_node_with_missing_messages(const broker::Catalog& catalog,
+                                                              const broker::QueueDefinition& queue) {
+  for (const NodeId node : queue.retained->protected_nodes())
+    if (broker::may_have_lost_messages(queue, node) && catalog.node(node) != nullptr) return catalog.node(node);
+  return nullptr;
+}
+
 }  // namespace
 
 void QueueDeletions::start(broker::DeletionRequest request, DeletionEffects effects) {
+  // A snapshot may lack a queue that is still here. The command then has no effect, but it has a result.
+  const broker::QueueDefinition* queue = catalog_.queue(request.queue.id);
+  const bool must_be_empty = request.if_empty && queue != nullptr;
+  if (const auto* node = must_be_empty ? find_node_with_missing_messages(catalog_, *queue) : nullptr) {
+    set_deletion_failed(std::get<broker::DeleteReply>(request.reply->event),
+                        fmt::format("cannot check if-empty, because node {} may have messages that are missing from "
+                                    "the queue; start that node first",
+                                    node->name));
+    return effects.events.push_back(*std::move(request.reply));
+  }
   const broker::QueueDefinition* first = first_partition(request.queue.id);
   if (first != nullptr && request.cause == broker::DeletionCause::request)
     return agree(std::move(request), *first, effects);
@@ -40,8 +60,6 @@ void QueueDeletions::start(broker::DeletionRequest request, DeletionEffects effe
     deletion->replies.push_back(*std::move(request.reply));
   }
   if (!is_new) return;
-  // A snapshot may lack a queue that is still here. The command then has no effect, but it has a result.
-  const broker::QueueDefinition* queue = catalog_.queue(request.queue.id);
   if (queue != nullptr) deletion->log_text = automatic_deletion_text(catalog_, *queue, request.cause);
   const broker::NodeDefinition* self = catalog_.node(self_.node);
   const bool has_condition =

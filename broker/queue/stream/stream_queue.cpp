@@ -54,7 +54,11 @@ void StreamQueue::on_request(QueueCommand& command, const Now& now, QueueEffects
   if (const auto* barrier = std::get_if<Barrier>(&command))
     return effects.events.push_back({barrier->session, BarrierPassed{ref}});
   // Like RabbitMQ, this ignores if-unused and if-empty.
-  if (const auto* request = std::get_if<Delete>(&command)) return effects.accept_deletion(ref, *request, count);
+  if (const auto* request = std::get_if<Delete>(&command)) {
+    Delete unconditional = *request;
+    unconditional.if_unused = unconditional.if_empty = false;
+    return effects.accept_deletion(ref, unconditional, count);
+  }
   // Sessions refuse the other requests themselves.
   reply_unreachable(ref, command, effects.events);
 }
