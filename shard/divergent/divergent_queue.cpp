@@ -39,6 +39,7 @@ struct Divergence {
   std::vector<EpochSpan> epochs;  // of the generations that only this log has
   QueueId last_shared_queue;      // queues with higher ids are unknown to the other log
   EpochSpan common = {};          // this log's epochs of the last common generation
+  Revision common_revision = {};  // this log's last revision of that generation
   // How the generations that only the other log has began, the latest first.
   std::vector<broker::GenerationStart> other = {};
 };
@@ -58,10 +59,12 @@ std::vector<broker::GenerationStart> starts_since_common(const broker::Generatio
 Divergence compare_generations(const broker::CatalogCounters& former, Epoch last,
                                const broker::GenerationHistory& next) {
   Divergence found{{}, former.queue};
+  found.common_revision = former.revision;
   std::uint64_t offset = former.epoch_offset;
   for (const broker::GenerationStart& start : starts_since_common(former.generations, next)) {
     found.epochs.push_back({start.epoch, last, offset});
     found.last_shared_queue = start.queue;
+    found.common_revision = start.revision;
     last = start.epoch;
     offset = start.epoch_offset;
   }
@@ -80,14 +83,15 @@ bool has_left_its_nodes(const broker::Catalog& former, const broker::QueueDefini
   return has_erased(there.owner) && std::ranges::all_of(there.in_sync, has_erased);
 }
 
-// Returns the epochs of the queue of which the other log may lack messages. `there`: the queue in that log, or null.
+// Returns the epochs of the queue of which the other log may lack messages. `winner`: the catalog of that log.
 std::vector<EpochSpan> divergent_epochs(const Divergence& found, const broker::Catalog& former,
-                                        const broker::QueueDefinition& queue, const broker::QueueDefinition* there) {
+                                        const broker::QueueDefinition& queue, const broker::Catalog& winner) {
   std::vector<EpochSpan> epochs = found.epochs;
   if (found.other.empty()) return epochs;
   // `force_boot` may have run on a node that had missed entries, so the other log has the common generation only up to
   // its own forced recovery. `fork` is the last epoch of the queue that it knew then; later ones are divergent too.
   const broker::GenerationStart& start = found.other.back();
+  const broker::QueueDefinition* there = winner.queue(queue.ref.id);
   const bool is_recorded = there != nullptr;
   const bool was_mirrored = is_recorded && there->history->fork_epochs.size() >= found.other.size();
   Epoch fork = is_recorded ? broker::kFirstEpoch : start.epoch;
@@ -102,6 +106,14 @@ std::vector<EpochSpan> divergent_epochs(const Divergence& found, const broker::C
   // twice.
   if (was_mirrored && queue.history->reduced_revision > start.revision)
     epochs.push_back({Epoch(fork.value - 1), fork, broker::offset_of(fork)});
+  // The other log may have deleted the queue because its outdated replica looked empty or unused. The queue's own fork
+  // is then no longer recorded. If that log had missed entries of the common generation, and this one has changed the
+  // queue since, any epoch of that generation may have messages that the other log has never seen.
+  const broker::VhostDefinition* vhost = winner.vhost(queue.vhost);
+  const bool has_changed = found.common_revision > start.revision &&
+                           std::max(queue.history->epoch_revision, queue.history->reduced_revision) > start.revision;
+  if (!is_recorded && has_changed && vhost != nullptr && vhost->was_deleted_conditionally(queue.whole_id()))
+    epochs.push_back({Epoch(), fork, found.common.offset});
   return epochs;
 }
 
@@ -160,8 +172,7 @@ std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former,
   former.for_each_vhost([&](const broker::VhostDefinition& vhost) {
     former.for_each_queue_and_partition(vhost.id, [&](const broker::QueueDefinition& definition) {
       if (!definition.is_stored_on(self)) return;
-      DivergentQueue queue{vhost.name, definition, last,
-                           divergent_epochs(found, former, definition, winner.queue(definition.ref.id)),
+      DivergentQueue queue{vhost.name, definition, last, divergent_epochs(found, former, definition, winner),
                            definition.ref.id > found.last_shared_queue};
       const Epoch highest = std::max(definition.ref.epoch, definition.mirrors_version == 0 ? Epoch() : stored_epoch);
       std::erase_if(queue.epochs, [&](const EpochSpan& span) { return span.after >= highest; });

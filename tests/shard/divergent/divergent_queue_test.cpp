@@ -148,6 +148,41 @@ TEST_CASE_FIXTURE(ForkFixture, "an epoch is divergent if the winner has missed t
   }
 }
 
+TEST_CASE_FIXTURE(ForkFixture,
+                  "a queue that the winner has deleted as empty is divergent only if it has changed since") {
+  broker::QueueDefinition durable;
+  durable.vhost = catalog.find_vhost("/")->id;
+  durable.name = "durable";
+  durable.owner = kLocalNode;
+  durable.durable = true;
+  for (broker::Catalog* log : {&catalog, &peer}) REQUIRE(log->apply(broker::DeclareQueue{durable}).ok());
+  queue = catalog.find_queue(durable.vhost, durable.name)->ref.id;
+  const Position shared = next_in(catalog);
+  peer.start_generation({kPeerNode, 88});
+  const broker::QueueDefinition& there = *peer.queue(queue);
+  broker::DeleteOwnedQueue deletion{there.ref, peer.node(there.owner)->incarnation};
+  deletion.has_condition = true;
+  REQUIRE(peer.apply(deletion).ok());
+  REQUIRE(peer.queue(queue) == nullptr);
+  SUBCASE("it has not changed") { CHECK(follow_peer().empty()); }
+  SUBCASE("it has only been through the forced recovery of an ordinary split brain") {
+    catalog.start_generation({kLocalNode, 77});
+    const std::vector<DivergentQueue> found = follow_peer();
+    REQUIRE(found.size() == 2);
+    for (const DivergentQueue& one : found) CHECK_FALSE(one.is_divergent(shared));
+  }
+  SUBCASE("a mirror has left the in-sync set") {
+    const broker::QueueDefinition& here = *catalog.queue(queue);
+    apply(broker::SetInSync{queue, here.ref.epoch, here.mirrors_version, kPeerNode, false});
+    CHECK(follow_peer().at(0).is_divergent(shared));
+  }
+  SUBCASE("it has had other owners") {
+    for (const NodeId to : {kPeerNode, kLocalNode})
+      apply(broker::TransferOwner{queue, catalog.queue(queue)->ref.epoch, to});
+    CHECK(follow_peer().at(0).is_divergent(next_in(catalog)));
+  }
+}
+
 TEST_CASE_FIXTURE(ForkFixture, "messages of a generation whose beginning a power loss has taken are divergent") {
   broker::Catalog lost;
   image_of(catalog).restore(lost);
