@@ -124,8 +124,8 @@ class ClusterChecks {
   // Requires: the connection that declared the queue is still open.
   void check_exclusive_queue(const Member& any, const Entity& queue);
 
-  // Dead letters are published at least once. A repeated one has the redelivered flag, unless a node lost power and
-  // with it the record of what it had sent.
+  // Dead letters are published at least once. A repeated one has the redelivered flag, unless a node has lost the
+  // record of what it had sent: by a power loss, or by a crash while its full disk could not store that record.
   void got_dead_letter(std::size_t publish, bool redelivered, std::uint64_t generation);
 
   std::vector<Entity>& entities() { return entities_; }

@@ -19,7 +19,10 @@ void ClusterChecks::got_dead_letter(std::size_t number, bool redelivered, std::u
   publish.dead_letter_marked |= redelivered;
   const bool again = std::exchange(publish.dead_letter_got_in, generation) == generation && generation != kMinority &&
                      !publish.transient;
-  if (again && !publish.dead_letter_marked && counts["nodes lost power"] == 0)
+  if (!again || publish.dead_letter_marked) return;
+  const bool may_have_forgotten =
+      counts["nodes lost power"] != 0 || (counts["disks filled"] != 0 && counts["nodes were killed"] != 0);
+  if (!may_have_forgotten)
     sim_.fail("repeated dead letters are marked redelivered", "message {} of {} came twice", number,
               entities_[publish.queue].name);
 }
