@@ -37,6 +37,7 @@ void EverydayWork::run() {
   if (is_pair() && rng_.one_in(5)) return run_deletion_during_split_brain();
   if (rng_.one_in(10)) return run_absent_sole_member();
   if (is_pair() || rng_.one_in(3)) return run_absent_node();
+  if (node(1).disc() && rng_.one_in(4)) return run_deletion_after_forced_boot();
   if (rng_.one_in(2)) return run_absent_majority();
   if (rng_.one_in(2)) return run_declaration_during_cut();
   rng_.one_in(2) ? run_redeclaration_during_cut() : run_exit_during_cut();
@@ -100,7 +101,8 @@ void EverydayWork::run_restored_disc_node() {
   Member& disc = node(0);
   Member& ram = node(1);
   std::vector<Flow> flows{start_flow("mirrored", broker::QueueType::classic, ram.index, false)};
-  publish_for(kSecond, flows);
+  const bool is_empty_in_backup = rng_.one_in(2);
+  publish_for(kSecond, is_empty_in_backup ? std::vector<Flow>() : flows);
   disc.storage->disk().write_back();
   const Disk backup(disc.storage->disk());
   const std::uint64_t generation = disc.controller()->generation().id;
@@ -129,6 +131,7 @@ void EverydayWork::run_restored_disc_node() {
     return sim.fail("a restored node waits for its peers or for force_boot", "it has continued alone");
   world_.feed(disc, shard::ForceRecovery{});
   world_.run_until(sim.now + world_.random(kSecond));
+  if (is_empty_in_backup) try_deletion_if_empty(flows.front().queue, disc.index);
   end_absences();
   if (!expect(
           kLosesNoMessage, kResumesWithin, [&] { return static_cast<bool>(id_of(flows.back().queue)); },
@@ -175,6 +178,42 @@ void EverydayWork::run_deletion_during_split_brain() {
   world_.run_until(sim.now + kExpiresAfter - 5 * kSecond);
   if (!sim.failed() && !id_of(flow.queue)) return sim.fail(kLosesNoMessage, "the queue is gone");
   expect_all_messages(flow);
+}
+
+// A mirror misses all messages, and is then started alone with force_boot, so that a client finds its queue empty.
+void EverydayWork::run_deletion_after_forced_boot() {
+  ++world_.checks_.counts["deletions after a forced boot"];
+  SimContext& sim = world_.sim_;
+  Member& stale = node(0);
+  const Flow flow = start_flow("mirrored", broker::QueueType::classic, 1, false);
+  // If this queue fails over, the queue under test no longer has the latest epoch of the cluster.
+  start_flow("mirrored too", broker::QueueType::classic, 1, false).publisher.has_hung_up = true;
+  begin_absence(node(2), Absence::stop, {});
+  world_.run_until(sim.now + kAbsentFor);
+  end_absences();
+  world_.run_until(sim.now + kAbsentFor);
+  if (sim.failed() || !converge()) return;
+  begin_absence(stale, Absence::kill, {});
+  publish_for(3 * kSecond, {flow});
+  if (!expect_confirms(kFailsOver, kFailsOverWithin, flow.publisher)) return;
+  flow.publisher.has_hung_up = true;
+  world_.run_until(sim.now + kSecond);
+  for (const auto& member : world_.members_) {
+    member->retiring = member->index != stale.index;
+    if (member->retiring) world_.crash(*member, CrashKind::process, 0);
+  }
+  world_.start(stale);
+  world_.run_until(sim.now + kAbsentFor);
+  if (sim.failed()) return;
+  world_.feed(stale, shard::ForceRecovery{});
+  world_.run_until(sim.now + kSecond);
+  try_deletion_if_empty(flow.queue, stale.index);
+  // The snapshot from which the other nodes continue may be newer than the deletion.
+  for (std::size_t count = rng_.below(100); count > 0; --count) propose(broker::AddVhost{std::to_string(count)});
+  end_absences();
+  if (expect(
+          kLosesNoMessage, kResumesWithin, [&] { return static_cast<bool>(id_of(flow.queue)); }, "the queue is gone"))
+    expect_all_messages(flow);
 }
 
 void EverydayWork::run_absent_majority() {
@@ -334,6 +373,17 @@ void EverydayWork::begin_absence(Member& absent, Absence absence, const std::vec
 void EverydayWork::end_absences() {
   for (const auto& member : world_.members_)
     if (std::exchange(member->retiring, false)) world_.schedule(world_.random(kSecond), member->index, Restart{});
+}
+
+void EverydayWork::try_deletion_if_empty(const std::string& queue, MemberIndex client_node) {
+  // An election with a damaged replica takes 30 s.
+  constexpr Micros kDecidedWithin = 40 * kSecond;
+  ScriptedClient& deleter = connect("deleter", client_node);
+  if (world_.sim_.failed()) return;
+  deleter.expect_refusal();
+  deleter.remove(queue, true);
+  world_.run_until(world_.sim_.now + kDecidedWithin);
+  deleter.has_hung_up = true;
 }
 
 void EverydayWork::expect_refused_declaration(Member& survivor) {

@@ -34,6 +34,7 @@ class EverydayWork : private Script {
   void run_absent_sole_member();
   void run_restored_disc_node();
   void run_deletion_during_split_brain();
+  void run_deletion_after_forced_boot();
   void run_absent_majority();
   void run_declaration_during_cut();
   void run_redeclaration_during_cut();
@@ -49,6 +50,8 @@ class EverydayWork : private Script {
   void begin_absence(Member& absent, Absence absence, const std::vector<Flow>& flows);
   void isolate(const Member& member);
   void end_absences();
+  // The deletion may succeed or be refused.
+  void try_deletion_if_empty(const std::string& queue, MemberIndex client_node);
   void expect_refused_declaration(Member& survivor);
   void expect_all_messages(const Flow& flow);
   bool is_pair() const;

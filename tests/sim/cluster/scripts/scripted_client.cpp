@@ -71,7 +71,8 @@ void ScriptedClient::on_method(ChannelNumber, const amqp::Method& method) {
     is_open_ = wire_->continue_opening(method, kChannel);
     if (is_open_) wire_->send(kChannel, ConfirmSelect{.nowait = true});
   } else if (const auto* error = std::get_if<ChannelClose>(&method)) {
-    sim_.fail(kOnlySlows, "the channel of {} is closed: {}", name_, error->reply_text);
+    has_hung_up = is_refusal_expected_;
+    if (!has_hung_up) sim_.fail(kOnlySlows, "the channel of {} is closed: {}", name_, error->reply_text);
   } else if (const auto* nack = std::get_if<BasicNack>(&method)) {
     if (!nacks_) return sim_.fail(kOnlySlows, "{} gets a nack for its publish {}", name_, nack->delivery_tag);
     *nacks_ += settle(nack->delivery_tag, nack->multiple);

@@ -48,6 +48,8 @@ class ScriptedClient final : public Connection, WireListener {
   std::size_t nacks() const { return nacks_.value_or(0); }
   // From now on, connection.close ends the client, and is no violation.
   void expect_close() { is_close_expected_ = true; }
+  // From now on, channel.close ends the client, and is no violation.
+  void expect_refusal() { is_refusal_expected_ = true; }
 
   // Declares a durable classic queue. Requires: is_open().
   void declare(std::string_view queue);
@@ -89,6 +91,7 @@ class ScriptedClient final : public Connection, WireListener {
   std::set<std::size_t> unflagged_;  // the messages that have arrived without the redelivered flag
   bool is_open_ = false;
   bool is_close_expected_ = false;
+  bool is_refusal_expected_ = false;
   bool has_declared_ = false;
   bool acks_ = true;
   bool has_unflagged_repeat_ = false;
