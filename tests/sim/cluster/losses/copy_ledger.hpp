@@ -52,8 +52,8 @@ class CopyLedger {
   EndedCopies on_recovery(const Member& member, const shard::RecoveredNode& recovered);
   // Call with each new version of a queue's mirrors.
   void on_assignment(const broker::QueueDefinition& queue);
-  // The queue has neither members nor a mirror policy, so it needs none of its former mirrors.
-  void on_unmirrored(QueueId queue) { relied_on_.erase(queue); }
+  // The queue no longer relies on its former mirrors, for example because it has no mirror policy.
+  void forget_former_mirrors(QueueId queue) { relied_on_.erase(queue); }
   // The next recovery shows what this has destroyed.
   void on_damage(NodeId node) { damaged_at_.try_emplace(node, sim_.now); }
   void on_chunks_damaged(const Member& member);
@@ -104,7 +104,7 @@ class CopyLedger {
   std::map<NodeId, Micros> damaged_at_;  // since their last recoveries
   std::map<NodeId, Micros> chunks_damaged_at_;
   std::map<QueueId, Epoch> epochs_;
-  std::map<QueueId, std::set<NodeId>> relied_on_;  // the owners and mirrors of each queue since on_unmirrored()
+  std::map<QueueId, std::set<NodeId>> relied_on_;  // owners and mirrors since forget_former_mirrors()
   std::map<std::pair<std::uint64_t, ShardIndex>, ServedQueues> served_;  // by incarnation
   std::map<std::pair<std::uint64_t, ShardIndex>, WalFollower> wals_;     // likewise
 };

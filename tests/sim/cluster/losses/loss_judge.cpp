@@ -106,9 +106,11 @@ void LossJudge::on_catalog(const broker::Catalog& catalog) {
     Assignment& known = assignments_[queue.ref.id];
     const std::pair version{queue.ref.epoch, queue.mirrors_version};
     if (version >= known.version && !queue.has_members() && !catalog.has_mirror_policy(queue.ref.id))
-      ledger_.on_unmirrored(queue.ref.id);
+      ledger_.forget_former_mirrors(queue.ref.id);
     if (version <= known.version) return;
     known = {version, queue.name, queue.has_members() ? broker::members_of(queue) : std::vector<NodeId>()};
+    // The catalog does not retain a mirror that loses its place at the first level, even if the level rises later.
+    if (catalog.feature_level() < kRetainedCopies.level) ledger_.forget_former_mirrors(queue.ref.id);
     ledger_.on_assignment(queue);
     if (queue.retained->empty()) return;
     std::string nodes;
