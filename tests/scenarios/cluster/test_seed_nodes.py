@@ -90,9 +90,9 @@ def test_one_of_three_seed_nodes_waits(cluster):
 
 def test_waiting_node_stops(cluster):
     """A node that waits for other nodes stops at the first signal and removes its socket."""
-    _, a, _ = seed_nodes(cluster, "bac")
+    b, a, _ = seed_nodes(cluster, "bac")
     a.launch().await_operators()
-    wait_for(lambda: WAITING in a.ctl("cluster_status"), what="the node waits for the others")
+    wait_for(lambda: b.name in a.ctl("cluster_status"), what="cluster_status names the missing nodes")
     a.stop()
     # The record of its data directory stays, for commands on the stopped node.
     assert [path.suffix for path in (cluster.folder / "run").iterdir()] == [".data"], "the files in the run directory"
