@@ -16,9 +16,9 @@ using FeatureLevel = std::uint16_t;
 inline constexpr FeatureLevel kFirstFeatureLevel = 1;
 // The lowest level of a process that this version works with: that of the previous release. The committed level can
 // still be lower, because it rises only when every member has started.
-inline constexpr FeatureLevel kOldestPeerLevel = 2;
+inline constexpr FeatureLevel kOldestPeerLevel = 3;
 // The level of this version. Code takes it from NodeIdentity, so that tests can run nodes of different levels.
-inline constexpr FeatureLevel kFeatureLevel = 3;
+inline constexpr FeatureLevel kFeatureLevel = 4;
 
 struct Feature {
   std::string_view name;
@@ -26,15 +26,10 @@ struct Feature {
   std::string_view description;
 };
 
-// This version always uses kSharedBodies, kArrivalTimes and kPropertyWindows, which every peer understands
-// (kOldestPeerLevel). They remain for list_feature_flags.
-inline constexpr Feature kSharedBodies = {
-    "shared_bodies", 2,
-    "a large message body routed to several queues is sent between nodes and written to the WAL only once"};
-inline constexpr Feature kArrivalTimes = {
-    "arrival_times", 2, "message arrival times are stored, and are sent to mirrors that are catching up"};
-inline constexpr Feature kPropertyWindows = {
-    "property_windows", 2, "large message properties count toward the limit on in-flight deliveries to a consumer"};
+// ---- features that decide how a log entry is applied ----
+//
+// A stored log may contain entries from before any of these, which peers have applied under the old rules. So these
+// switches stay for as long as such data can be opened.
 
 // Without it, a conversion can end the election of a mirrored classic queue in favour of a damaged copy.
 inline constexpr Feature kGuardedConversions = {
@@ -45,22 +40,6 @@ inline constexpr Feature kGuardedConversions = {
 inline constexpr Feature kRetainedCopies = {
     "retained_copies", 2, "a node keeps its replica of a queue until the owner has compared it and no longer needs it"};
 
-// Without it, partitions that a policy adds to existing queues can exceed vhost_definitions_max.
-inline constexpr Feature kLimitedPartitions = {
-    "limited_partitions", 2, "a policy does not add partitions while its vhost is at the definitions limit"};
-
-// Without it, a direct reply from another node is accepted from any vhost, provided that it has the secret address.
-inline constexpr Feature kReplyVhosts = {
-    "reply_vhosts", 3, "direct replies between nodes carry their vhost, and are delivered only within that vhost"};
-
-// Without it, a ram node does not continue when the disc node of its two-node cluster fails.
-inline constexpr Feature kRamSurvivors = {
-    "ram_survivors", 3, "the ram node of a two-node cluster takes over mirrored queues when the disc node fails"};
-
-// Without it, a node that is cut off drops messages for queues and bindings that were declared meanwhile.
-inline constexpr Feature kCurrentDefinitions = {
-    "current_definitions", 3, "a node holds unroutable messages while its definitions may be out of date"};
-
 // Without it, the delay of retries can be set only by queue arguments.
 inline constexpr Feature kRetryPolicies = {"retry_policies", 3, "policies can set the retry delay of quorum queues"};
 
@@ -68,7 +47,7 @@ inline constexpr Feature kRetryPolicies = {"retry_policies", 3, "policies can se
 inline constexpr Feature kGradualRemovals = {
     "gradual_removals", 3, "forget_cluster_node releases the retained replicas of many queues in several steps"};
 
-// Without it, deduplication cannot be turned on, and has no effect on queues that were declared with it earlier.
+// Without it, policies cannot turn deduplication on, and a queue that asks for it can be partitioned.
 inline constexpr Feature kDeduplication = {
     "deduplication", 3, "queues can drop publishes whose deduplication key they have already accepted"};
 
@@ -76,40 +55,55 @@ inline constexpr Feature kDeduplication = {
 inline constexpr Feature kLateFailovers = {
     "late_failovers", 3, "a mirror that finishes synchronizing just as its owner fails takes over the queue"};
 
-// Without it, a node cannot end a memory alarm that the unacked messages of another node's client keep in effect.
-inline constexpr Feature kRemoteHolders = {
-    "remote_holders", 3,
-    "a memory alarm can close a connection on another node that holds many unacknowledged messages"};
-
-// Without it, a queue that the winner of a split brain deletes as empty or unused takes the loser's messages with it.
-inline constexpr Feature kConditionalDeletions = {
-    "conditional_deletions", 3,
-    "a queue that was deleted as empty or unused is declared again for the messages of a split brain's losing side"};
-
 // Without it, publishes to a quorum queue or stream that has never had a second member fail at once when its node
 // crashes.
 inline constexpr Feature kSoleMemberWaits = {
     "sole_member_waits", 3, "publishes to a quorum queue or stream with a single replica wait for its node to restart"};
 
-// The command list_feature_flags shows these. Code that depends on a later row asks broker::check_feature() first.
+// Without it, a queue that asks for deduplication is never partitioned, even if it is imported with partitions.
+inline constexpr Feature kImportedPartitions = {
+    "imported_partitions", 4, "imports and restores keep the partitions of a queue that ignores deduplication"};
+
+// ---- features that wait for peers of the previous release ----
+//
+// Delete these switches, and the code for their absence, when kOldestPeerLevel reaches their level.
+
+// Without it, no generation is marked as used, so the winner of a split brain is chosen as in version 0.6.0.
+inline constexpr Feature kUsedSideWins = {"used_side_wins", 4,
+                                          "after a split brain, a side that clients have used wins over an idle one"};
+
+// Without it, the catalog also records what version 0.6.0 needs to find its divergent messages when it loses a split
+// brain (broker/catalog/previous_release.hpp).
+inline constexpr Feature kWholeReplicas = {
+    "whole_replicas", 4,
+    "after a split brain, every durable queue that the winner lacks is declared again for the loser's messages"};
+
+// The command list_feature_flags shows these. The rows without a name in the code are always in use, because every peer
+// has them (kOldestPeerLevel).
 inline constexpr Feature kFeatures[] = {
     {"first_level", kFirstFeatureLevel, "all features of the first release of Warren"},
-    kSharedBodies,
+    {"shared_bodies", 2,
+     "a large message body routed to several queues is sent between nodes and written to the WAL only once"},
     kGuardedConversions,
     kRetainedCopies,
-    kArrivalTimes,
-    kPropertyWindows,
-    kLimitedPartitions,
-    kReplyVhosts,
-    kRamSurvivors,
-    kCurrentDefinitions,
+    {"arrival_times", 2, "message arrival times are stored, and are sent to mirrors that are catching up"},
+    {"property_windows", 2, "large message properties count toward the limit on in-flight deliveries to a consumer"},
+    {"limited_partitions", 2, "a policy does not add partitions while its vhost is at the definitions limit"},
+    {"reply_vhosts", 3, "direct replies between nodes carry their vhost, and are delivered only within that vhost"},
+    {"ram_survivors", 3, "the ram node of a two-node cluster takes over mirrored queues when the disc node fails"},
+    {"current_definitions", 3, "a node holds unroutable messages while its definitions may be out of date"},
     kRetryPolicies,
     kGradualRemovals,
     kDeduplication,
     kLateFailovers,
-    kRemoteHolders,
-    kConditionalDeletions,
+    {"remote_holders", 3,
+     "a memory alarm can close a connection on another node that holds many unacknowledged messages"},
+    {"conditional_deletions", 3,
+     "a queue that was deleted as empty or unused is declared again for the messages of a split brain's losing side"},
     kSoleMemberWaits,
+    kImportedPartitions,
+    kUsedSideWins,
+    kWholeReplicas,
 };
 
 // Tells an operator why a node whose level is below the committed one cannot be a member, and what to do. `node`: a
@@ -123,8 +117,9 @@ inline std::string outdated_node_text(std::string_view node, FeatureLevel own, F
 // Tells an operator why a process below kOldestPeerLevel is refused, and what to do.
 inline std::string unsupported_peer_text(std::string_view node) {
   return "node " + std::string(node) +
-         " runs Warren 0.4, which cannot be in one cluster with this version. For a rolling upgrade, install 0.5.0 on "
-         "every node first. Otherwise stop all nodes, and upgrade them together (docs/guides/upgrading.md)";
+         " runs a version older than Warren 0.6.0, which cannot be in one cluster with this version. For a rolling "
+         "upgrade, install 0.6.0 on every node first. Otherwise stop all nodes, and upgrade them together "
+         "(docs/guides/upgrading.md)";
 }
 
 }  // namespace warren

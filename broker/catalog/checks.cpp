@@ -223,10 +223,6 @@ CheckError check_bind(const Catalog& catalog, const Bind& bind) {
   return check_binding_arguments(catalog, bind);
 }
 
-CheckError check_queue_features(const Catalog& catalog, const QueueDefinition& wanted) {
-  return asks_for_deduplication(wanted.arguments) ? check_feature(catalog, kDeduplication) : CheckError();
-}
-
 CheckError check_feature(const Catalog& catalog, const Feature& feature) {
   if (catalog.feature_level() >= feature.level) return {};
   std::string outdated;

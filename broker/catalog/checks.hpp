@@ -100,7 +100,5 @@ CheckError check_bind(const Catalog& catalog, const Bind& bind);
 // Fails until the catalog has committed the feature's level, and names the members that must be upgraded. Call it
 // before anything is proposed, sent or stored that a member of a lower level would misread.
 CheckError check_feature(const Catalog& catalog, const Feature& feature);
-// The cluster supports the features that the queue's arguments ask for. Checked only before a proposal.
-CheckError check_queue_features(const Catalog& catalog, const QueueDefinition& wanted);
 
 }  // namespace warren::broker

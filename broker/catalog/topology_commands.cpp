@@ -143,8 +143,7 @@ CheckError Catalog::TopologyCommands::execute(const DeclareQueue& command) {
   topology_.insert(std::move(definition), std::move(policy));
   changes_.push_back(QueueCreated{catalog_.counters_.queue});
   if (!command.queue.arguments.empty() || command.queue.partitioning->count != 0 || vhost->policies.sets_partitions())
-    PartitionCommands(catalog_, changes_)
-        .on_declared(*topology_.queue(catalog_.counters_.queue), command.queue.partitioning->count);
+    PartitionCommands(catalog_, changes_).on_declared(*topology_.queue(catalog_.counters_.queue), command.queue);
   return {};
 }
 
@@ -177,7 +176,7 @@ void Catalog::TopologyCommands::delete_queue(QueueRecord& queue, bool is_conditi
   // the other side has never seen. After one, any queue may be the target of a replay.
   const bool may_have_divergent = queue.definition.mirrors_version != 0 || !catalog_.counters_.generations.ids.empty();
   const bool is_recorded = is_conditional && may_have_divergent && queue.definition.survives_restart() &&
-                           catalog_.feature_level() >= kConditionalDeletions.level;
+                           catalog_.feature_level() == kOldestPeerLevel;
   std::size_t budget = limits::kRemovedPerCommandMax;
   if (topology_.remove_within_budget(budget, queue, changes_) && is_recorded) {
     std::vector<QueueId>& deleted = vhost.conditionally_deleted;

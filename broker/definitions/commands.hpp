@@ -160,7 +160,7 @@ struct DeleteOwnedQueue {
   QueueRef queue;
   std::uint64_t incarnation = 0;  // of the owner's process
   DeletionCause cause = DeletionCause::request;
-  bool has_condition = false;  // the request had if-empty or if-unused; false below the level of kConditionalDeletions
+  bool has_condition = false;  // the request had if-empty or if-unused
 
   QueueRef decided_in() const { return queue; }
 };
@@ -337,7 +337,7 @@ struct ReassignMirrors {
   VhostId vhost;
   QueueId from;
   QueueId through;
-  bool is_vhost_full = false;  // by the proposer's vhost_definitions_max: no partition is added (kLimitedPartitions)
+  bool is_vhost_full = false;  // by the proposer's vhost_definitions_max: no partition is added
 };
 
 // Changes the number of partitions of a queue, or partitions an ordinary one.

@@ -159,17 +159,22 @@ Result<QueueSettings, ClientError> check_arguments(std::string_view queue, std::
   return settings;
 }
 
-std::optional<ClientError> check_new_queue(const QueueDefinition& wanted, std::string_view vhost) {
+std::optional<ClientError> check_queue_definition(const QueueDefinition& wanted, std::string_view vhost) {
   if (auto settings = check_arguments(wanted.name, vhost, wanted.arguments, wanted.type); !settings)
     return settings.error();
   if (std::optional<ClientError> error = check_dead_letter_names(wanted, vhost)) return error;
-  if (const auto error = check_deduplication_of(wanted))
-    return precondition_failed(invalid(error->name, resource(wanted.name, vhost)) + ": " + error->reason);
   if (!wanted.has_members() || (effectively_durable(wanted) && !wanted.auto_delete)) return {};
   const std::string property = wanted.auto_delete   ? "auto-delete"
                                : wanted.exclusive() ? "exclusive-owner"
                                                     : "non-durable";
   return precondition_failed("invalid property '" + property + "' for " + resource(wanted.name, vhost));
+}
+
+std::optional<ClientError> check_new_queue(const QueueDefinition& wanted, std::string_view vhost) {
+  if (std::optional<ClientError> error = check_queue_definition(wanted, vhost)) return error;
+  const auto error = check_deduplication_of(wanted);
+  if (!error) return {};
+  return precondition_failed(invalid(error->name, resource(wanted.name, vhost)) + ": " + error->reason);
 }
 
 QueueSettings settings_of(const QueueDefinition& definition, const Table* policy) {

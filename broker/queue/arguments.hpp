@@ -19,7 +19,10 @@ Result<QueueSettings, ClientError> check_arguments(std::string_view queue, std::
                                                    const amqp::Table& arguments,
                                                    QueueType default_type = QueueType::classic);
 
-// Checks a queue that a declaration would create: its arguments, and the properties that its type requires.
+// Checks a queue's arguments, and the properties that its type requires. Every queue that any release has stored
+// passes, so imports and restores use this check.
+std::optional<ClientError> check_queue_definition(const QueueDefinition& wanted, std::string_view vhost);
+// Checks a queue that a client's declaration would create. Adds the restrictions that earlier releases lacked.
 std::optional<ClientError> check_new_queue(const QueueDefinition& wanted, std::string_view vhost);
 
 // Returns the settings of a declared queue under its effective policy (null: none). Arguments that would fail the

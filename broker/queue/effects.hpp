@@ -96,7 +96,6 @@ struct QueueEffects {
   bool dead_letters_held = false;
   // Only for end_batch(): the shard's waiting dead messages use too much memory, and this queue has many of them.
   bool dead_backlog_full = false;
-  bool may_deduplicate = true;  // the cluster supports the feature kDeduplication
   Majority majority = Majority::not_needed;
   QueuePhase phase = QueuePhase::serving;
   // How long the queue waits for an unresponsive node.

@@ -52,13 +52,8 @@ constexpr ProducerId producer_of(ChannelRef channel) { return channel.serial; }
 enum class PublishOrigin : std::uint8_t {
   client,     // also a shovel or federation link, a dead letter, or a delayed message that is due
   migration,  // moved from another broker: never a duplicate, and rejected rather than displace a newer message
-  broker,     // moved, restored or replayed by Warren: never a duplicate. Only with the feature kDeduplication
+  broker,     // moved, restored or replayed by Warren: never a duplicate
 };
-
-// Returns the origin of a message that Warren itself puts into a queue, at the cluster's feature level.
-constexpr PublishOrigin broker_origin(FeatureLevel level) {
-  return level >= kDeduplication.level ? PublishOrigin::broker : PublishOrigin::client;
-}
 
 struct Enqueue {
   MessageRef message;
@@ -70,7 +65,7 @@ struct Enqueue {
   // The message must not bypass the WAL, because a removal that depends on it does not wait for its confirm: an ack in
   // the same transaction, or the removal of a dead letter from its source queue.
   bool needs_wal = false;
-  // The sending node's definitions may have been out of date (kCurrentDefinitions). If the queue is gone, a new one may
+  // The sending node's definitions may have been out of date. If the queue is gone, a new one may
   // have taken its name and bindings before the client published, so the publish is nacked instead of confirmed.
   bool has_stale_route = false;
   // The remaining fields apply only to publishes that the resender has numbered (is_numbered()).

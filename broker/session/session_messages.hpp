@@ -46,7 +46,7 @@ struct DirectReply {
   std::uint64_t secret = 0;
   MessageRef message;
   SessionRef publisher = {};  // waits while the window to the consumer is full; not sent to other nodes
-  VhostId vhost = {};         // of the publisher; none only between nodes that lack the feature kReplyVhosts
+  VhostId vhost = {};         // of the publisher
 };
 
 // Asks whether a direct reply-to consumer still exists. Answered by ReplyConsumerStatus.
@@ -55,7 +55,7 @@ struct ReplyConsumerCheck {
   std::uint64_t secret = 0;
   SessionRef requester;
   ChannelRef requesting_channel;
-  VhostId vhost = {};  // of the requester; none only between nodes that lack the feature kReplyVhosts
+  VhostId vhost = {};  // of the requester
 };
 
 struct ReplyConsumerStatus {
@@ -63,7 +63,7 @@ struct ReplyConsumerStatus {
   bool alive = false;
 };
 
-// Closes a connection whose unacked messages keep the memory alarm of the sending node in effect (kRemoteHolders).
+// Closes a connection whose unacked messages keep the memory alarm of the sending node in effect.
 struct MemoryHolderNotice {
   std::uint64_t bytes = 0;  // that the connection holds on that node
 };

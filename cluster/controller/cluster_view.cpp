@@ -1,5 +1,4 @@
 #include "cluster/controller/cluster_view.hpp"
-#include "base/features.hpp"
 #include "cluster/controller/disc_rule.hpp"
 
 #include <algorithm>
@@ -76,9 +75,7 @@ const broker::NodeDefinition* ClusterView::partner() const {
   return others == 1 ? found : nullptr;
 }
 
-bool ClusterView::lets_ram_node_survive() const {
-  return catalog.feature_level() >= kRamSurvivors.level && handling.mode != NetsplitMode::pause_minority;
-}
+bool ClusterView::lets_ram_node_survive() const { return handling.mode != NetsplitMode::pause_minority; }
 
 broker::Situation ClusterView::situation() const {
   if (!is_majority_reachable()) return broker::Situation::minority;

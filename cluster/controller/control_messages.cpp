@@ -11,7 +11,8 @@ bool decode(std::string_view bytes, ControlMessage& message) { return read_messa
 std::optional<bool> is_from_supported_version(std::string_view bytes) {
   ControlMessage message;
   if (!decode(bytes, message) || !std::holds_alternative<Heartbeat>(message)) return std::nullopt;
-  return !std::get<Heartbeat>(message).status.version.starts_with("0.4.");
+  const std::string& version = std::get<Heartbeat>(message).status.version;
+  return !version.starts_with("0.4.") && !version.starts_with("0.5.");
 }
 
 }  // namespace warren::cluster

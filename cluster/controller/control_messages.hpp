@@ -198,7 +198,7 @@ std::string encode(const ControlMessage& message);
 bool decode(std::string_view bytes, ControlMessage& message);
 
 // Returns whether the sender of this encoded control message has at least kOldestPeerLevel, or none if the message does
-// not tell. Only heartbeats do: the handshakes of 0.4.0 and 0.5.0 are identical.
+// not tell. Only heartbeats do: all releases have the same handshake.
 std::optional<bool> is_from_supported_version(std::string_view bytes);
 
 }  // namespace warren::cluster

@@ -111,8 +111,7 @@ const broker::NodeDefinition* find_needed_ram_partner(const ClusterView& view) {
   const broker::NodeDefinition* partner = view.partner();
   if (partner == nullptr || partner->kind != broker::NodeKind::ram || view.identity.kind != broker::NodeKind::disc)
     return nullptr;
-  if (view.self() == nullptr || view.self()->decommissioning || view.catalog.feature_level() < kRamSurvivors.level)
-    return nullptr;
+  if (view.self() == nullptr || view.self()->decommissioning) return nullptr;
   if (view.raft.leader || view.is_only_voter() || view.is_shutting_down || view.identity.may_have_left) return nullptr;
   if (view.identity.is_restored && !view.has_registered()) return nullptr;
   const bool may_have_other_nodes =

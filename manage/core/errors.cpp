@@ -83,7 +83,6 @@ AdminError not_forwarded(std::string_view node, std::string_view why) {
 }
 
 AdminError not_forwarded_while_starting(std::string_view node) {
-  // warrenctl 0.5.0 recognizes this error by the end of its text.
   AdminError error = not_forwarded(node, "it is starting");
   error.details = JsonMap{{"starting", true}};
   return error;

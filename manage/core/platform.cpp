@@ -25,8 +25,6 @@ constexpr ServiceCommand kServiceCommands[] = {
     {"systemctl start warren", "start", "docker start CONTAINER", "describe pod {}"},
     {"systemctl restart warren", "restart", "docker restart CONTAINER", "delete pod {}"},
 };
-// Only nodes of version 0.5.0 suggest this.
-constexpr std::string_view kServiceReload = "systemctl reload warren";
 
 // The pod of "rabbit@mq-0.mq-nodes" is mq-0. Returns a placeholder if the text names no single node.
 std::string_view pod_of(std::string_view node) {
@@ -85,9 +83,7 @@ void fit_remedy(const Platform& platform, std::string_view self, JsonMap& remedy
   for (const JsonValue& value : list_of(remedy, "commands")) {
     const std::string_view command = value.is_string() ? std::string_view(value.get_string()) : std::string_view();
     const auto* const service = std::ranges::find(kServiceCommands, command, &ServiceCommand::of_rule);
-    if (command == kServiceReload) {
-      text += " To reload the node, send SIGHUP to its process.";
-    } else if (service == std::end(kServiceCommands)) {
+    if (service == std::end(kServiceCommands)) {
       if (!is_replaced) commands.emplace_back(command_for_node(platform, node, command));
     } else if (const std::optional<std::string> fitted = service_command(platform, self, node, *service)) {
       commands.emplace_back(*fitted);

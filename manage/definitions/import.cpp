@@ -325,7 +325,6 @@ class ImportReader::Reader {
     const ObjectKey key{vhost, exchange.name};
     if (type_of_exchange(key) != nullptr) return;
     fail_if(object, broker::check_new_exchange(exchange, vhost));
-    fail_if(object, broker::check_no_deduplication(exchange, vhost));
     exchanges_[key] = broker::routing_type_of(exchange);
     add(ImportStage::exchanges, broker::DeclareExchange{std::move(exchange)}, std::move(vhost));
   }
@@ -347,14 +346,14 @@ class ImportReader::Reader {
     ObjectKey key{vhost, queue.name};
     if (queue_exists(key) || !queues_.insert(std::move(key)).second) return;
     queue.type = broker::session::wanted_type(queue, default_type_in(vhost));
-    fail_if(object, broker::check_new_queue(queue, vhost));
+    fail_if(object, broker::check_queue_definition(queue, vhost));
     if (object.has("partitions")) {
       const amqp::Value count(object.number("partitions", 0));
       queue.partitioning.edit().count = broker::partition_count(&count);
       if (queue.partitioning->count == 0) object.fail("the number of partitions must be from 1 to 256");
     }
     if (object.has("partitions") || queue.arguments.find(broker::kPartitionsArgument) != nullptr)
-      fail_if(object, broker::check_partitionable(queue, vhost, kFeatureLevel));
+      fail_if(object, broker::check_partitionable(queue, vhost, broker::rules_for_declared(queue, kFeatureLevel)));
     add(ImportStage::queues, broker::DeclareQueue{std::move(queue)}, std::move(vhost));
   }
 

@@ -8,6 +8,7 @@
 
 #include "broker/catalog/checks.hpp"
 #include "broker/queue/arguments.hpp"
+#include "broker/queue/deduplication_arguments.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "broker/session/checks/placement.hpp"
 
@@ -73,8 +74,9 @@ bool ImportRun::prepare(ImportCommand& command, const broker::Catalog& catalog) 
     queue.type =
         broker::session::wanted_type(queue, broker::default_type_of(vhost->metadata, placement_.defaults.type));
     // The file was checked without the node's default type.
-    broker::CheckError error = broker::check_new_queue(queue, vhost->name);
-    if (!error) error = broker::check_queue_features(catalog, queue);
+    broker::CheckError error = broker::check_queue_definition(queue, vhost->name);
+    if (!error && queue.partitioning->count != 0 && broker::asks_for_deduplication(queue.arguments))
+      error = broker::check_feature(catalog, kImportedPartitions);
     if (error) {
       fail(error->text);
       return false;

@@ -188,8 +188,6 @@ class QueueRules {
     if (!settings_.deduplication)
       return because("streams and partitioned queues do not support deduplication",
                      "Use a classic or quorum queue without partitions, or do not ask for deduplication.");
-    if (catalog_.feature_level() < kDeduplication.level)
-      return because("not all nodes have been upgraded", "Upgrade the remaining nodes.");
     return {};
   }
 

@@ -98,9 +98,7 @@ void StalledConsumers::append_rows(Rows& rows) const {
     queues.emplace_back(
         JsonMap{{"id", queue.value}, {"is_stalled", finding.is_stalled}, {"holders", std::move(holders)}});
   }
-  // A node of version 0.4.0 takes every row for that of a rule. The severity keeps its doctor from failing.
-  rows.push_back(
-      {std::string(kRowKey), {{"severity", static_cast<int>(Severity::notice)}, {"queues", std::move(queues)}}});
+  rows.push_back({std::string(kRowKey), {{"queues", std::move(queues)}}});
 }
 
 void StalledConsumers::add_rows(const Rows& rows) {
@@ -130,7 +128,7 @@ Problem StalledConsumers::describe(const Finding& finding) {
   for (const Holder& one : finding.holders) {
     problem.text += fmt::format(" Connection {} has held {} unacked {} for {}.", one.name, one.messages,
                                 one.messages == 1 ? "message" : "messages", duration_text(one.oldest_s));
-    if (!one.connection.empty()) problem.objects.push_back({ProblemObject::Type::connection, one.connection});
+    problem.objects.push_back({ProblemObject::Type::connection, one.connection});
     close.commands.push_back(ctl_command({"close_connection"}, {one.pid, "consumer is stuck"}));
   }
   if (!close.commands.empty()) problem.remedies.push_back(std::move(close));

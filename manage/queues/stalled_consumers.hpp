@@ -42,7 +42,7 @@ class StalledConsumers {
     std::string pid;
     std::int64_t messages = 0;
     std::int64_t oldest_s = 0;    // since its delivery
-    std::string connection = {};  // its name in the HTTP API; empty: its node has version 0.5.0
+    std::string connection = {};  // its name in the HTTP API
   };
   struct Finding {
     bool is_stalled = false;

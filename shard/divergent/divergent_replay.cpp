@@ -200,7 +200,7 @@ Instant DivergentReplay::publish(QueueReplay& replay, const broker::QueueDefinit
     if (!next) break;
     if (std::exchange(must_declare, false))
       commands.push_back({queue.ref, broker::Inspect{.session = self_, .channel = {}, .declared = true}});
-    next->origin = broker::broker_origin(catalog_.feature_level());
+    next->origin = broker::PublishOrigin::broker;
     replay.publisher.publish(self_, queue, *std::move(next), now, commands);
   }
   return replay.publisher.unconfirmed() == 0 ? kNever : replay.publisher.oldest_sent_at() + kConfirmTimeout_ms;

@@ -103,7 +103,7 @@ void ExchangeHistory::replay(const broker::BindingDefinition& binding) {
 void ExchangeHistory::replay(const History& history, const QueueRef& destination) {
   const std::size_t count = history.messages.size();
   const std::size_t room = kReplayedCommandsMax - std::min(queue_commands_.size(), kReplayedCommandsMax);
-  const broker::PublishOrigin origin = broker::broker_origin(catalog_.feature_level());
+  constexpr broker::PublishOrigin origin = broker::PublishOrigin::broker;
   for (std::size_t i = count - std::min(count, std::max(room, kAlwaysReplayed)); i < count; ++i)
     queue_commands_.push_back({destination, broker::Enqueue{history.messages[i], {}, {}, 0, false, origin}});
 }

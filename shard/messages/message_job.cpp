@@ -141,7 +141,7 @@ void MessageJob::select(broker::FoundMessage found, const JobContext& context) {
     const bool redelivered = found.redelivered || removal.position < context.queues.copied_end(queue_.id);
     publisher_.publish(context.publisher, *destination,
                        {broker::without_recent_deaths(std::move(found.message)), redelivered, batch_.size(),
-                        broker::broker_origin(catalog.feature_level())},
+                        broker::PublishOrigin::broker},
                        context.now.instant_ms, context.effects.queue_commands);
     batch_.push_back({found.place.level, removal, destination->ref.id});
   }

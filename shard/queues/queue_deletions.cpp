@@ -62,8 +62,7 @@ void QueueDeletions::start(broker::DeletionRequest request, DeletionEffects effe
   if (!is_new) return;
   if (queue != nullptr) deletion->log_text = automatic_deletion_text(catalog_, *queue, request.cause);
   const broker::NodeDefinition* self = catalog_.node(self_.node);
-  const bool has_condition =
-      (request.if_empty || request.if_unused) && catalog_.feature_level() >= kConditionalDeletions.level;
+  const bool has_condition = request.if_empty || request.if_unused;
   effects.proposals.add(
       broker::DeleteOwnedQueue{request.queue, self == nullptr ? 0 : self->incarnation, request.cause, has_condition},
       self_, std::move(request.user));

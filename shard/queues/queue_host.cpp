@@ -284,7 +284,6 @@ broker::QueueEffects QueueHost::queue_effects(LocalQueue& hosted, const HostEffe
           .replication = commit.mirror_records,
           .dead_letters_full = hosted.dead_letters != nullptr && dead_letters_.is_full(hosted.dead_letters->vhost),
           .dead_letters_held = dead_letters_.is_held(hosted),
-          .may_deduplicate = catalog_.feature_level() >= kDeduplication.level,
           .majority = hosted.candidate() != nullptr ? broker::Majority::lost : majority,
           .phase = phase_of(hosted, majority),
           .wait_limit_ms = gate_.wait_limit_ms(),

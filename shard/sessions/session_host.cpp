@@ -434,10 +434,8 @@ void SessionHost::relieve_memory(const LastResort::Measurement& memory,
     if (!session.running() || state.client.internal) return;
     holders.push_back({state.self, session.transaction_bytes() + state.unread_reply_bytes(), session.held_bytes()});
   });
-  if (context_.catalog.feature_level() >= kRemoteHolders.level)
-    for (const auto& [session, unacked] : count_unacked())
-      if (session.node != settings_.identity.self)
-        holders.push_back({session, 0, unacked * broker::kQueueUnackedBytes});
+  for (const auto& [session, unacked] : count_unacked())
+    if (session.node != settings_.identity.self) holders.push_back({session, 0, unacked * broker::kQueueUnackedBytes});
   const LastResort::Limits limits{settings_.thresholds.incomplete_bytes, settings_.shards};
   for (const LastResort::Victim& victim : last_resort_.choose(std::move(holders), limits)) close_memory_holder(victim);
 }

@@ -197,14 +197,6 @@ bool read_item(BatchReader& reader, std::vector<mirror::ReplicationMessage>& ite
   }
 }
 
-template <class Content>
-bool read_with_vhost(BatchReader& reader, const SessionRef& to, std::vector<broker::SessionMessage>& items) {
-  if (!read_as<Content>(reader, to, items)) return false;
-  VhostId& vhost = std::get<Content>(items.back().content).vhost;
-  reader.number(vhost.value);
-  return reader.ok() && vhost;
-}
-
 bool read_item(BatchReader& reader, std::vector<broker::SessionMessage>& items) {
   const auto tag = static_cast<WireTag>(reader.octet());
   SessionRef to;
@@ -212,8 +204,6 @@ bool read_item(BatchReader& reader, std::vector<broker::SessionMessage>& items) 
   switch (tag) {
     case WireTag::direct_reply: return read_as<broker::DirectReply>(reader, to, items);
     case WireTag::reply_consumer_check: return read_as<broker::ReplyConsumerCheck>(reader, to, items);
-    case WireTag::direct_reply_in_vhost: return read_with_vhost<broker::DirectReply>(reader, to, items);
-    case WireTag::reply_consumer_check_in_vhost: return read_with_vhost<broker::ReplyConsumerCheck>(reader, to, items);
     case WireTag::reply_consumer_status: return read_as<broker::ReplyConsumerStatus>(reader, to, items);
     case WireTag::memory_holder_notice: return read_as<broker::MemoryHolderNotice>(reader, to, items);
     default: return false;

@@ -60,13 +60,12 @@ enum class WireTag : std::uint8_t {
   repair_response = 108,
   replication_batch_referring = 109,
   enqueue_of_transaction = 110,
-  mirror_keys = 111,  // only with kDeduplication
-  direct_reply = 64,
-  reply_consumer_check = 65,
+  mirror_keys = 111,
+  // 64 and 65 were the next two without their vhost.
+  direct_reply = 67,
+  reply_consumer_check = 68,
   reply_consumer_status = 66,
-  direct_reply_in_vhost = 67,          // only with kReplyVhosts
-  reply_consumer_check_in_vhost = 68,  // only with kReplyVhosts
-  memory_holder_notice = 69,           // only with kRemoteHolders
+  memory_holder_notice = 69,
 };
 
 template <class Self, class Kind>
@@ -416,26 +415,21 @@ void message_fields(Of<mirror::DigestResponse> auto& item, auto& visit) {
 
 // ---- between sessions ----
 
-// The `_in_vhost` encodings end with the vhost id, which the reader reads after the fields listed here.
-constexpr WireTag tag_of(const broker::DirectReply& item) {
-  return item.vhost ? WireTag::direct_reply_in_vhost : WireTag::direct_reply;
-}
+constexpr WireTag tag_of(const broker::DirectReply&) { return WireTag::direct_reply; }
 void message_fields(Of<broker::DirectReply> auto& item, auto& visit) {
   visit.channel(item.channel);
   visit.number(item.secret);
   visit.message(item.message);
-  if (item.vhost) visit.number(item.vhost.value);
+  visit.number(item.vhost.value);
 }
 
-constexpr WireTag tag_of(const broker::ReplyConsumerCheck& item) {
-  return item.vhost ? WireTag::reply_consumer_check_in_vhost : WireTag::reply_consumer_check;
-}
+constexpr WireTag tag_of(const broker::ReplyConsumerCheck&) { return WireTag::reply_consumer_check; }
 void message_fields(Of<broker::ReplyConsumerCheck> auto& item, auto& visit) {
   visit.channel(item.channel);
   visit.number(item.secret);
   visit.session(item.requester);
   visit.channel(item.requesting_channel);
-  if (item.vhost) visit.number(item.vhost.value);
+  visit.number(item.vhost.value);
 }
 
 constexpr WireTag tag_of(const broker::ReplyConsumerStatus&) { return WireTag::reply_consumer_status; }

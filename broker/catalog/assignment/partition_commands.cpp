@@ -47,12 +47,13 @@ CheckError Catalog::PartitionCommands::execute(const SetPartitions& command) {
   return {};
 }
 
-void Catalog::PartitionCommands::on_declared(QueueRecord& queue, std::size_t count) {
+void Catalog::PartitionCommands::on_declared(QueueRecord& queue, const QueueDefinition& declared) {
+  std::size_t count = declared.partitioning->count;
   const PartitionNumber of_policy = count_of_policy(queue);
   if (count == 0) count = partition_count(queue.definition.arguments.find(kPartitionsArgument));
   if (count == 0) count = of_policy;
-  if (count == 0 || count > kPartitionsMax || check_partitionable(queue.definition, {}, catalog_.feature_level()))
-    return;
+  const FeatureLevel rules = rules_for_declared(declared, catalog_.feature_level());
+  if (count == 0 || count > kPartitionsMax || check_partitionable(queue.definition, {}, rules)) return;
   resize(queue, count, true);
   queue.definition.partitioning.edit().policy_count = of_policy;
 }

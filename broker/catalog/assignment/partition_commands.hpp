@@ -23,8 +23,8 @@ class Catalog::PartitionCommands {
   CheckError execute(const EndHandOver& command);
   CheckError execute(const VetoDeletion& command);
 
-  // Gives a new queue `count` partitions; if that is zero, those of its argument or policy, if any.
-  void on_declared(QueueRecord& queue, std::size_t count);
+  // Gives a new queue the partitions of its declaration, or else those of its argument or policy, if any.
+  void on_declared(QueueRecord& queue, const QueueDefinition& declared);
   // Applies the policy key if its value has changed, unless the queue has the argument or cannot be partitioned. An
   // unchanged value does nothing, so it does not undo a count that an operator has set since. In a full vhost, a higher
   // value stays without effect until the next change of a policy.

@@ -35,6 +35,10 @@ CheckError check_partitionable(const QueueDefinition& queue, std::string_view vh
   return precondition_failed(describe_queue(queue.name, vhost) + " cannot have partitions: " + std::string(obstacle));
 }
 
+FeatureLevel rules_for_declared(const QueueDefinition& declared, FeatureLevel level) {
+  return declared.partitioning->count != 0 && level >= kImportedPartitions.level ? kFirstFeatureLevel : level;
+}
+
 const QueueDefinition& partition_at(const Catalog& catalog, const QueueDefinition& first, std::size_t number) {
   const std::vector<QueueId>& partitions = first.partitioning->partitions;
   const QueueDefinition* found = number < partitions.size() ? catalog.queue(partitions[number]) : nullptr;

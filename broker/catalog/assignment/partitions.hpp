@@ -13,6 +13,9 @@ namespace warren::broker {
 
 // Returns why the queue cannot have partitions. `level`: the cluster's feature level.
 CheckError check_partitionable(const QueueDefinition& queue, std::string_view vhost, FeatureLevel level);
+// Returns the level whose restrictions apply to the queue of a DeclareQueue command. A queue that comes with a number
+// of partitions is imported or restored, and may have been partitioned under the rules of any release.
+FeatureLevel rules_for_declared(const QueueDefinition& declared, FeatureLevel level);
 
 // Calls visit(const QueueDefinition&) by number, also for retired partitions. For an ordinary queue or a hidden
 // partition it visits only that.

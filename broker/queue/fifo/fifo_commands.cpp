@@ -112,7 +112,6 @@ void FifoQueue::update_deduplicator(const QueueSettings& settings) {
 }
 
 Deduplicator::Verdict FifoQueue::deduplicate(const Enqueue& enqueue, const Now& now, QueueEffects& effects) {
-  if (!effects.may_deduplicate) return {};
   // A key without a window must not outlast the TTL of its message.
   discard_expired_if_room(now.instant_ms, effects);
   const Deduplicator::Verdict verdict =

@@ -22,7 +22,7 @@
 //  18 enqueue_earlier  deadline as above, distance in log offsets from this record's tag back to an enqueue's message
 //                    in an earlier batch (earlier_messages.hpp; only on disk)
 //  19 arrivals       size, marks of ArrivalTimes
-//  20 keys           size, deduplication keys (deduplication_key.hpp); this and the next two only with kDeduplication
+//  20 keys           size, deduplication keys (deduplication_key.hpp)
 //  21 keys_forgotten first position, number of further positions: the keys of these messages must not be used
 //  22 keys_expired   position: the keys up to this one have expired
 //

@@ -106,14 +106,9 @@ std::string own_reply_address(const MethodContext& ctx) {
   return print_reply_address({ctx.session.self, channel.ref, channel.reply_consumer->secret});
 }
 
-VhostId vhost_to_state(const MethodContext& ctx, const ReplyAddress& address) {
-  const bool is_local = address.session.node == ctx.session.self.node;
-  return is_local || ctx.step.catalog.feature_level() >= kReplyVhosts.level ? ctx.session.vhost : VhostId();
-}
-
-bool may_reach_reply_consumer(const MethodContext& ctx, std::uint64_t secret, VhostId stated_vhost) {
+bool may_reach_reply_consumer(const MethodContext& ctx, std::uint64_t secret, VhostId vhost) {
   const std::unique_ptr<ReplyConsumer>& consumer = ctx.channel.reply_consumer;
-  return consumer != nullptr && consumer->secret == secret && (!stated_vhost || stated_vhost == ctx.session.vhost);
+  return consumer != nullptr && consumer->secret == secret && vhost == ctx.session.vhost;
 }
 
 }  // namespace warren::broker::session

@@ -37,11 +37,8 @@ std::optional<ReplyAddress> read_reply_address(std::string_view name);
 // Returns the address of this channel's direct reply-to consumer, or an empty string.
 std::string own_reply_address(const MethodContext& ctx);
 
-// Returns the vhost that this session states in a message to the address: its own, or none if the address is on another
-// node that might not understand it yet.
-VhostId vhost_to_state(const MethodContext& ctx, const ReplyAddress& address);
 // Whether a client may reach the channel's direct reply-to consumer. It must know the secret and be in the same vhost.
-// `stated_vhost`: the result of vhost_to_state() in the client's session.
-bool may_reach_reply_consumer(const MethodContext& ctx, std::uint64_t secret, VhostId stated_vhost);
+// `vhost`: that of the client.
+bool may_reach_reply_consumer(const MethodContext& ctx, std::uint64_t secret, VhostId vhost);
 
 }  // namespace warren::broker::session

@@ -86,9 +86,8 @@ bool reply_directly(MethodContext& ctx, const IncomingPublish& publish, const Me
   if (!address) return false;
   // Clients can invent addresses: send nothing to unknown nodes.
   if (is_available(ctx.step.catalog, address->session.node, ctx.session.self.node))
-    ctx.step.session_messages.push_back(
-        {address->session,
-         DirectReply{address->channel, address->secret, message, ctx.session.self, vhost_to_state(ctx, *address)}});
+    ctx.step.session_messages.push_back({address->session, DirectReply{address->channel, address->secret, message,
+                                                                       ctx.session.self, ctx.session.vhost}});
   return true;
 }
 

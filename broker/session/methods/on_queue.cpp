@@ -90,8 +90,8 @@ MethodError declare_reply_queue(MethodContext& ctx, const amqp::QueueDeclare& me
   if (!address || !is_available(ctx.step.catalog, address->session.node, ctx.session.self.node))
     return queue_not_found(name, ctx.session.vhost_name);
   ctx.step.session_messages.push_back(
-      {address->session, ReplyConsumerCheck{address->channel, address->secret, ctx.session.self, ctx.channel.ref,
-                                            vhost_to_state(ctx, *address)}});
+      {address->session,
+       ReplyConsumerCheck{address->channel, address->secret, ctx.session.self, ctx.channel.ref, ctx.session.vhost}});
   ctx.await_reply({{}, address->session.node});
   return {};
 }
@@ -125,7 +125,6 @@ MethodError declare_new(MethodContext& ctx, QueueDefinition wanted) {
     return precondition_failed("Cannot declare a server-named queue for type " +
                                std::string(queue_type_info(wanted.type).erlang_name));
   if (MethodError failure = check_new_queue(wanted, session.vhost_name)) return failure;
-  if (MethodError failure = check_queue_features(ctx.step.catalog, wanted)) return failure;
   add_defaults(ctx.step.catalog, ctx.step.settings.queue_defaults, wanted);
   if (wanted.arguments.find(kPartitionsArgument) != nullptr)
     if (MethodError failure = check_partitionable(wanted, session.vhost_name, ctx.step.catalog.feature_level()))

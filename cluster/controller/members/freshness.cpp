@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/features.hpp"
 #include "cluster/controller/disc_rule.hpp"
 
 namespace warren::cluster {
@@ -108,7 +107,7 @@ Instant Freshness::proven_until(const ClusterView& view) const {
   const raft::Configuration& group = view.raft.configuration;
   const raft::Member* self = group.find(view.identity.self);
   const bool is_only_voter = self != nullptr && self->voter && group.voter_count() == 1;
-  if (is_only_voter || view.catalog.feature_level() < kCurrentDefinitions.level) return kNever;
+  if (is_only_voter) return kNever;
   // Declarations stop waiting for a node that is marked as down.
   if (!view.has_registered() || !view.self()->running) return kNoProof;
   std::vector<Instant> times;

@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/features.hpp"
 #include "cluster/controller/members/freshness.hpp"
 #include "cluster/controller/proposals/proposals.hpp"
 
@@ -94,8 +93,7 @@ void Proposals::step(const Received<AppliedNotice>& notice, const ClusterView& v
 // node that may be serving clients, until that node must know that its definitions may be stale.
 bool Proposals::is_applied_everywhere(const LocalProposal& own, const ClusterView& view, Instant now) const {
   if (!own.has_requester() && own.seq != view.announcement) return true;
-  const bool awaits_leases =
-      own.is_declaration && !own.error && view.catalog.feature_level() >= kCurrentDefinitions.level;
+  const bool awaits_leases = own.is_declaration && !own.error;
   bool everywhere = true;
   view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
     const auto known = applied_by_peer_.find(node.id);

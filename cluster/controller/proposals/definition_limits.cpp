@@ -141,7 +141,7 @@ std::uint64_t default_vhost_bytes(std::uint64_t watermark_bytes, std::size_t sha
 
 broker::Command with_limits(const DefinitionLimits& limits, broker::Command part, const broker::Catalog& catalog) {
   auto* reassign = std::get_if<broker::ReassignMirrors>(&part);
-  if (reassign != nullptr && limits.vhost_bytes && catalog.feature_level() >= kLimitedPartitions.level)
+  if (reassign != nullptr && limits.vhost_bytes)
     reassign->is_vhost_full = catalog.topology_bytes(reassign->vhost) >= *limits.vhost_bytes;
   return part;
 }

@@ -158,7 +158,7 @@ TEST_CASE("members of two clusters do not connect though each cluster lists the 
   CHECK(wait_until_connected(one, two));
 }
 
-TEST_CASE("a peer of version 0.4 is refused with advice until a newer process replaces it") {
+TEST_CASE("a peer older than version 0.6 is refused with advice until a newer process replaces it") {
   PeersFixture world;
   PeerNode one(world, kFirst);
   auto two = std::make_unique<PeerNode>(world, kSecond);
@@ -167,8 +167,11 @@ TEST_CASE("a peer of version 0.4 is refused with advice until a newer process re
   const auto heartbeat_of = [](const char* version) {
     return cluster::encode(cluster::ControlMessage(cluster::Heartbeat{{}, {.version = version}}));
   };
-  two->peers->send_control(kFirst, heartbeat_of("0.4.0"));
-  constexpr std::string_view kAdvice = "node w2 runs Warren 0.4, which cannot be in one cluster with this version";
+  const char* old_version = "0.5.0";
+  SUBCASE("0.5") {}
+  SUBCASE("0.4") { old_version = "0.4.0"; }
+  two->peers->send_control(kFirst, heartbeat_of(old_version));
+  constexpr std::string_view kAdvice = "node w2 runs a version older than Warren 0.6.0";
   CHECK(world.run_until([&] { return one.has_logged(kAdvice) && two->has_logged(kAdvice); }));
   // The old process learns of the refusal again on its next connection, which is not established.
   one.connected_processes.clear();
@@ -181,8 +184,8 @@ TEST_CASE("a peer of version 0.4 is refused with advice until a newer process re
   two = std::make_unique<PeerNode>(world, kSecond, 2, "secret", port);
   two->peers->set_peers({one.address()});
   CHECK(world.run_until([&] {
-    two->peers->send_control(kFirst, heartbeat_of("0.5.0"));
-    return one.control[kSecond].back() == heartbeat_of("0.5.0");
+    two->peers->send_control(kFirst, heartbeat_of("0.6.0"));
+    return one.control[kSecond].back() == heartbeat_of("0.6.0");
   }));
 }
 

@@ -221,7 +221,7 @@ TEST_CASE("a numbered publish keeps what the queue needs to recognise a repeat")
   CHECK(publish.repeats_from == Epoch(3));
 }
 
-TEST_CASE("a large body is encoded once, and the form that 0.5.0 sends at feature level 1 is still decoded") {
+TEST_CASE("a large body is encoded once, and records that contain a copy of it are decoded too") {
   const broker::MessageRef first = sample_message(std::string(100'000, 'l'));
   const broker::MessageRef letter = broker::derive_message("dead", "key", first->properties(), *first, {});
   const auto records_of = [&](broker::WalRecordWriter::LargeMessages large_messages) {

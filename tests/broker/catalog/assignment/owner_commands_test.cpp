@@ -99,13 +99,13 @@ TEST_CASE("the catalog remembers the replicated queues that were deleted as empt
     REQUIRE(mirrored.catalog.queue(kQueue) == nullptr);
     return mirrored.catalog.vhost(vhost)->was_deleted_conditionally(kQueue);
   };
-  const FeatureLevel level = kConditionalDeletions.level;
+  const FeatureLevel level = 3;
   CHECK(is_remembered(level, true, DeletionCause::request, true));
   CHECK(is_remembered(level, true, DeletionCause::expiry, false));
   CHECK(is_remembered(level, true, DeletionCause::auto_delete, false));
   CHECK_FALSE(is_remembered(level, true, DeletionCause::request, false));
   CHECK_FALSE(is_remembered(level, false, DeletionCause::request, true));
-  CHECK_FALSE(is_remembered(kOldestPeerLevel, true, DeletionCause::expiry, false));
+  CHECK_FALSE(is_remembered(kWholeReplicas.level, true, DeletionCause::expiry, false));
 }
 
 TEST_CASE("SetInSync has no effect for another epoch, an older mirrors_version, or a node that is not a mirror") {

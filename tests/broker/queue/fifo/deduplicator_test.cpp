@@ -165,17 +165,6 @@ TEST_CASE("keys outlast a change of the window, but not the end of deduplication
   CHECK(fixture.get_all() == "a");
 }
 
-TEST_CASE("deduplication can be neither declared nor used before the cluster supports it") {
-  const CheckError error = check_queue_features(Catalog(), queue_with({{{"x-message-deduplication", true}}}));
-  REQUIRE(error.has_value());
-  CHECK(error->text == "the feature 'deduplication' needs the support of all members");
-  QueueFixture fixture(deduplicating({.ttl_ms = 100}));
-  fixture.effects.may_deduplicate = false;
-  publish_letters(fixture, "aa");
-  CHECK(fixture.get_all() == "a a");
-  CHECK(fixture.queue.messages().keys() == nullptr);
-}
-
 TEST_CASE("a node that continues alone forgets the keys of queued messages that its partner may lack") {
   QueueFixture fixture(deduplicating({.ttl_ms = 100}));
   publish_letters(fixture, "abc");

@@ -98,24 +98,7 @@ TEST_CASE("a reply consumer is reachable only with its secret, and not from anot
   CHECK(may_reach_reply_consumer(ctx, 99, VhostId(5)));
   CHECK_FALSE(may_reach_reply_consumer(ctx, 98, VhostId(5)));
   CHECK_FALSE(may_reach_reply_consumer(ctx, 99, VhostId(6)));
-  // A node of an older version states no vhost.
-  CHECK(may_reach_reply_consumer(ctx, 99, VhostId()));
-}
-
-TEST_CASE("a reply states its vhost to another node only when all nodes can read that") {
-  session::testing::SessionFixture around;
-  SessionState session;
-  session.self = session::testing::kSelf;
-  session.vhost = VhostId(5);
-  Channel channel({7, 3});
-  const MethodContext ctx{session, channel, around.context};
-  const NodeId other = around.add_node("other@there");
-  const ReplyAddress remote{{SessionId(1), other, 0}, {}, 0};
-  REQUIRE(around.catalog.feature_level() < kReplyVhosts.level);
-  CHECK(vhost_to_state(ctx, {session.self, {}, 0}) == session.vhost);
-  CHECK(vhost_to_state(ctx, remote) == VhostId());
-  for (const NodeId node : {session.self.node, other}) around.apply(NodeUp{node, 2, "", 0, {}, kReplyVhosts.level});
-  CHECK(vhost_to_state(ctx, remote) == session.vhost);
+  CHECK_FALSE(may_reach_reply_consumer(ctx, 99, VhostId()));
 }
 
 }  // namespace warren::names_test
