@@ -64,7 +64,6 @@ struct Publish {
   bool has_outlived_holders = false;         // every process that had to keep it in memory has ended
   bool is_of_losing_side = false;            // published or confirmed in a generation that was abandoned
   bool precedes_unsynced_promotion = false;  // later its owner was removed while no mirror was in sync
-  bool is_unknown_to_recovery = false;       // force_boot ran on a node that had missed changes of its queue
 };
 
 // Stands for the generation of a node that others have replaced as the owner of a queue, and that does not know it yet.
@@ -101,6 +100,7 @@ class ClusterChecks {
   void check_disc_node_alive(const Member& by, Micros disc_seen_at);
   // An operator asked to remove the node: its queues may be deleted, now or later.
   void on_leaving(NodeId node) { leaving_.insert(node); }
+  bool is_erased(NodeId node) const { return erased_.contains(node); }
   bool is_leaving(NodeId node) const { return leaving_.contains(node); }
 
   // An operator has erased or discarded the data directory of the node.

@@ -132,10 +132,25 @@ bool World::converge_or_recover() {
   log_state();
   if (!has_lost_majority(members_[anchor_]->identity.generation))
     return sim_.fail("the cluster converges", "{}", why), false;
+  if (!lacks_node_or_disk()) return sim_.fail("a cluster with all its disks needs no operator", "{}", why), false;
   ++checks_.counts["majority lost for good"];
   if (!force_recovery()) return false;
   if (!converge(&why) && !sim_.failed()) sim_.fail("a forced recovery restores the cluster", "{}", why);
   return !sim_.failed();
+}
+
+// Whether a disk has been replaced or damaged, or any node counts on a member that no longer exists.
+bool World::lacks_node_or_disk() const {
+  if (has_replaced_disk_ || losses_.has_seen_damage()) return true;
+  return std::ranges::any_of(members_, [&](const auto& member) {
+    if (!member->up() || member->identity.generation != members_[anchor_]->identity.generation) return false;
+    return std::ranges::any_of(member->controller()->peers(), [&](const broker::NodeDefinition& peer) {
+      const auto is_peer = [&](const auto& other) {
+        return other->up() && is_node(*other, peer) && are_connected(*member, *other);
+      };
+      return peer.incarnation != 0 && std::ranges::none_of(members_, is_peer);
+    });
+  });
 }
 
 // The controller has lost its majority for good, and an operator forces a recovery. The disc node with the newest
@@ -157,8 +172,6 @@ bool World::force_recovery() {
   ++checks_.counts["forced recoveries"];
   sim_.log("{}: forced recovery requested", best->identity.name);
   if (mix_ == Mix::membership) checks_.on_majority_lost(best->shard->catalog());
-  if (mix_ == Mix::mirrors) mirrors_.on_forced_recovery(best->shard->catalog());
-  losses_.on_forced_recovery();
   feed(*best, shard::ForceRecovery{});
   return true;
 }

@@ -80,8 +80,6 @@ void World::restart_some_nodes() {
 
 void World::on_log_line(Member& member, std::string_view line) {
   sim_.log("{} logs: {}", member.identity.name, line);
-  if (mix_ == Mix::mirrors) mirrors_.on_log_line(line);
-  losses_.on_log_line(line);
   if (mix_ == Mix::mirrors && scenario_ != Scenario::restarts && !is_healing_) disturb_replay(member, line);
   if (scenario_ == Scenario::restarts && line.starts_with("partition: "))
     sim_.fail("restarts alone do not split the cluster", "{} logs: {}", member.identity.name, line);

@@ -20,6 +20,7 @@ void World::run_random_faults() {
   form_cluster();
   run_until(sim_.now + 3 * kSecond + random(6 * kSecond) + 3 * timeouts_.detection_delay());
   run_until(quiet_until_);  // a triggered fault runs its course
+  while (sim_.now < faults_until_ && !sim_.failed()) run_until(faults_until_);
   const bool has_healthy_network =
       scenario_ == Scenario::restarts || scenario_ == Scenario::failovers || mix_ == Mix::partitions;
   if (!sim_.failed() && mirror_rng_.one_in(6) && !has_healthy_network) isolate_one_node();
@@ -151,9 +152,10 @@ void World::step(Member& member, ShardIndex index, shard::ShardInput input) {
   const bool is_quiet =
       is_routine && catalog.version() == version && effects_.wal_writes.empty() && effects_.peer_batches.empty();
   if (mix_ == Mix::mirrors) losses_.on_step(member, index, effects_);
+  losses_.observe(member, index, catalog.version() != version);
   if (quorum_) quorum_->observe(member, index, effects_);
   if (delays_) delays_->observe(member);
-  if (swarm_) swarm_->observe(member, index);
+  if (swarm_) swarm_->observe(member, index, effects_);
   apply_effects(member, index, effects_);
   has_controller ? checks_.observe(member) : checks_.observe_copy(member, index);
   if (mix_ != Mix::mirrors) return;
@@ -183,6 +185,8 @@ void World::apply_effects(Member& member, ShardIndex index, shard::ShardEffects&
   for (auto& [to, bytes] : effects.control_messages) send_control(member, to, std::move(bytes));
   post_effects(member, index, effects);
   if (effects.serving) member.serving = *effects.serving;
+  // A node counts as restored until it serves clients.
+  member.identity.is_restored &= !member.serving;
   if (effects.serving && mix_ == Mix::membership)
     defer(member, 0, [this, &member, on = *effects.serving] { step_membership(member, cluster::ServingChanged{on}); });
   for (cluster::RpcReply& reply : effects.rpc_replies)

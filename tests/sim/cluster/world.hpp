@@ -318,6 +318,7 @@ class World {
   bool has_converged(std::string* why) const;
   bool converge(std::string* why);
   bool converge_or_recover();
+  bool lacks_node_or_disk() const;
   bool force_recovery();
   void log_state();
   bool has_disc_member(std::uint64_t generation) const;
@@ -402,6 +403,7 @@ class World {
   Micros fault_every_ = 0;
   std::uint64_t trigger_each_ = 0;  // one trigger in N causes a fault; 0: none
   Micros quiet_until_ = 0;          // no other fault disturbs a triggered one until then
+  Micros faults_until_ = 0;         // a long fault extends the random faults until then
   Timeouts timeouts_;
   cluster::ControllerSettings group_;
   StoragePlan storage_plan_;
@@ -413,6 +415,7 @@ class World {
   bool restarts_healing_nodes_ = false;
   bool is_healing_ = false;  // no more random faults, but still such restarts
   bool faults_off_ = false;
+  bool has_replaced_disk_ = false;  // a node has been restored from a backup
 };
 
 }  // namespace warren::sim::multi_node

@@ -93,7 +93,7 @@ void DelayWork::check_end() {
     if (client.connected()) world_.disconnect(client);
   }
   // A queue is deleted with its last member.
-  const bool is_excused = !has_delay_targets(*world_.leader()) || world_.losses_.accepts_any_loss();
+  const bool is_excused = !has_delay_targets(*world_.leader());
   ++world_.checks_.counts[is_excused ? "delayed exchanges excused" : "delayed exchanges checked"];
   world_.checks_.counts["delayed messages"] += static_cast<long>(checks_.published());
   if (!is_excused && !world_.wait_for(kDelaysSettleMax, [this] { return unsettled().empty(); }) &&

@@ -221,10 +221,10 @@ void LinkWork::check_deletions(const Member& member) {
 }
 
 void LinkWork::check_end() {
-  ++world_.checks_.counts[!is_publishing_ || world_.losses_.accepts_any_loss() ? "runs with links excused"
-                          : has_forked_                                        ? "runs with links and forks"
-                                                                               : "runs with links"];
-  if (!std::exchange(is_publishing_, false) || world_.losses_.accepts_any_loss()) return;
+  ++world_.checks_.counts[!is_publishing_ ? "runs with links excused"
+                          : has_forked_   ? "runs with links and forks"
+                                          : "runs with links"];
+  if (!std::exchange(is_publishing_, false)) return;
   far_.call(amqp::BasicConsume{.queue = "extra", .no_ack = true});
   if (!world_.wait_for(kLinksSettleMax, [this] { return missing_.empty(); }) && !world_.sim_.failed())
     return world_.sim_.fail("links lose no message", "message {} has not arrived, of {}", *missing_.begin(),

@@ -54,8 +54,7 @@ void CopyLedger::on_written(const Place& place, std::optional<broker::ChunkKey> 
                             const broker::Catalog& catalog) {
   const broker::QueueDefinition* queue = catalog.queue(std::get<QueueId>(place));
   if (queue == nullptr || !queue->survives_restart()) return;
-  MessageKey key{queue->name};
-  std::from_chars(message.body().begin(), message.body().end(), key.number);
+  const MessageKey key{queue->name, number_of(message)};
   History& history = messages_.try_emplace(key, History{key}).first->second;
   Copy& copy = history.copies.try_emplace(place, Copy{place, &history}).first->second;
   if (std::exchange(copy.fate, CopyFate::intact) != CopyFate::intact) copy.is_spare = false;
@@ -203,6 +202,22 @@ bool CopyLedger::has_copy(const MessageKey& message, CopyFate fate) const {
   const auto history = messages_.find(message);
   const auto has_fate = [fate](const auto& entry) { return entry.second.fate == fate; };
   return history != messages_.end() && std::ranges::any_of(history->second.copies, has_fate);
+}
+
+std::set<MessageKey> CopyLedger::messages_at(NodeId node, QueueId queue, const broker::PositionSet& positions) const {
+  std::set<MessageKey> found;
+  for (const broker::PositionRange& range : positions.ranges()) {
+    const auto end = places_.upper_bound({node, queue, range.last});
+    for (auto at = places_.lower_bound({node, queue, range.first}); at != end; ++at)
+      found.insert(at->second->message->key);
+  }
+  return found;
+}
+
+std::size_t number_of(const broker::Message& message) {
+  std::size_t number = 0;
+  std::from_chars(message.body().data(), message.body().data() + message.body().size(), number);
+  return number;
 }
 
 std::string CopyLedger::describe(const MessageKey& message) const {

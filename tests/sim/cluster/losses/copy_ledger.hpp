@@ -25,6 +25,9 @@ struct MessageKey {
   auto operator<=>(const MessageKey&) const = default;
 };
 
+// Returns the number with which the body begins.
+std::size_t number_of(const broker::Message& message);
+
 enum class CopyFate : std::uint8_t {
   intact,
   unsynced,   // a crash has taken it before it was durable
@@ -66,6 +69,8 @@ class CopyLedger {
   CopyFate fate_of(const MessageKey& message) const;
   std::size_t intact_copies(const MessageKey& message) const;
   bool has_copy(const MessageKey& message, CopyFate fate) const;
+  // Returns the messages that the node's disk has at these positions of the queue.
+  std::set<MessageKey> messages_at(NodeId node, QueueId queue, const broker::PositionSet& positions) const;
   // Lists its copies, for the report of a violation.
   std::string describe(const MessageKey& message) const;
 

@@ -18,11 +18,8 @@ std::optional<std::string_view> LossJudge::reason_for_loss(const MessageKey& mes
     if (publish->transient && target) return "a transient dead letter";
     if (publish->is_of_losing_side && (publish->transient || !publish->epoch)) return "not stored by the losing side";
     if (publish->precedes_unsynced_promotion) return "its owner was removed";
-    if (publish->is_unknown_to_recovery) return "force_boot";
     if (target)
       if (const auto reason = reason_for_loss({checks_.entities()[*target].name, message.number})) return reason;
-  } else if (has_forced_recovery_) {
-    return "force_boot";
   }
   if (fate == CopyFate::corrupt || fate == CopyFate::destroyed) return "every copy is damaged";
   if (fate == CopyFate::forgotten) return "its last node was removed";
@@ -39,7 +36,7 @@ bool LossJudge::accepts_loss(const MessageKey& message) {
 }
 
 bool LossJudge::accepts_new_offsets(const std::string& stream) const {
-  return has_forced_recovery_ || has_old_snapshot_at_first_level_ || republished_.contains(stream) ||
+  return forced_.contains(stream) || has_old_snapshot_at_first_level_ || republished_.contains(stream) ||
          merged_late_.contains(stream) || without_intact_member_.contains(stream) ||
          decided_without_holder_.contains(stream);
 }
@@ -108,6 +105,7 @@ void LossJudge::on_catalog(const broker::Catalog& catalog) {
     if (version >= known.version && !queue.has_members() && !catalog.has_mirror_policy(queue.ref.id))
       ledger_.forget_former_mirrors(queue.ref.id);
     if (version <= known.version) return;
+    if (queue.has_members() && queue.history->contested) forced_.insert(queue.name);
     known = {version, queue.name, queue.has_members() ? broker::members_of(queue) : std::vector<NodeId>()};
     // The catalog does not retain a mirror that loses its place at the first level, even if the level rises later.
     if (catalog.feature_level() < kRetainedCopies.level) ledger_.forget_former_mirrors(queue.ref.id);
@@ -137,12 +135,24 @@ void LossJudge::find_queues_without_intact_member() {
       without_intact_member_.insert(queue.name);
 }
 
-void LossJudge::on_log_line(std::string_view line) {
-  const std::size_t begin = line.find('\'') + 1;
-  const std::string_view queue = line.substr(begin, line.find('\'', begin) - begin);
-  if (line.ends_with("be republished")) republished_.emplace(queue);
-  if (line.find("had missed an election") != line.npos && merged_late_.emplace(queue).second)
-    ++checks_.counts["queues with a late merge"];
+void LossJudge::observe(const Member& member, ShardIndex index, bool has_new_catalog) {
+  const shard::Shard& shard = *member.threads[index].shard;
+  shard.queues().divergent().for_each([&](const shard::HeldMessages& held) {
+    const broker::QueueDefinition& queue = held.queue.definition;
+    if (republished_.insert(queue.name).second) ++checks_.counts["queues with divergent messages"];
+    // Messages are set aside at the start of a process, or when a catalog is replaced.
+    if (!has_new_catalog && member.started_at != sim_.now) return;
+    republished_messages_.merge(ledger_.messages_at(member.identity.self, queue.ref.id, held.messages.positions()));
+    held.messages.for_each_in_memory([&](const broker::QueuedMessage& queued, bool) {
+      republished_messages_.insert({queue.name, number_of(*queued.message)});
+    });
+  });
+  const broker::VhostDefinition* vhost = has_new_catalog ? shard.catalog().find_vhost("/") : nullptr;
+  if (vhost == nullptr || index != shard::kControllerShard) return;
+  shard.catalog().for_each_queue_and_partition(vhost->id, [&](const broker::QueueDefinition& queue) {
+    if (!queue.retained->unmerged.empty() && merged_late_.insert(queue.name).second)
+      ++checks_.counts["queues with a late merge"];
+  });
 }
 
 }  // namespace warren::sim::multi_node

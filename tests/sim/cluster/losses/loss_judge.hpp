@@ -28,7 +28,8 @@ class LossJudge {
   void on_chunk_read(NodeId node, const shard::ChunkReply& reply) { ledger_.on_chunk_read(node, reply); }
   // For streams and delayed exchanges. The messages of other clients are in ClusterChecks::publishes().
   void on_confirmed(MessageKey message) { confirmed_.insert(std::move(message)); }
-  void on_log_line(std::string_view line);
+  // Call after every step of every mix.
+  void observe(const Member& member, ShardIndex index, bool has_new_catalog);
 
   enum class Damage : std::uint8_t { chunks, files, old_snapshot };
   // Requires: the node does not run, unless only its chunks are damaged.
@@ -37,21 +38,20 @@ class LossJudge {
   void on_repaired() { damaged_.clear(); }
   // An operator asks to remove the node without a decommission.
   void on_forget_requested(NodeId node) { to_forget_.insert(node); }
-  // An operator has run force_boot.
-  void on_forced_recovery() { has_forced_recovery_ = true; }
 
   // ---- verdicts ----
 
-  // Whether a node that had missed an election has added messages to the queue.
-  bool was_merged_late(const std::string& queue) const { return merged_late_.contains(queue); }
   // Whether this confirmed message may be missing. The counts of the run get the reason, once for each message.
   bool accepts_loss(const MessageKey& message);
-  // For the mixes whose messages pass through several queues, and are not in the CopyLedger.
-  bool accepts_any_loss() const { return has_forced_recovery_; }
+  // Whether any node has held this message, or any message of this queue, as divergent.
+  bool was_republished(const MessageKey& message) const { return republished_messages_.contains(message); }
+  bool was_republished(const std::string& queue) const { return republished_.contains(queue); }
+  // Whether an operator has let this queue with members continue without a majority of them.
+  bool was_forced(const std::string& queue) const { return forced_.contains(queue); }
   // Whether the stream may have given a committed offset to another message, or another offset to a message.
   bool accepts_new_offsets(const std::string& stream) const;
-  // Whether the queue has got messages from a node that had missed an election. Their publishers may have sent them
-  // again meanwhile.
+  // Whether a replica of the queue has missed an election, so that its messages are added later. Their publishers may
+  // have sent them again meanwhile.
   bool has_merged_late(const std::string& queue) const { return merged_late_.contains(queue); }
   // Whether any disk has been damaged during the run.
   bool has_seen_damage() const { return has_seen_damage_; }
@@ -89,10 +89,11 @@ class LossJudge {
       decided_without_holder_;  // by an election that a member has missed while another one had damage
   std::set<std::string> republished_;
   std::set<std::string> merged_late_;
+  std::set<std::string> forced_;
+  std::set<MessageKey> republished_messages_;
   FeatureLevel level_ = kFirstFeatureLevel;  // the highest that is committed
   bool has_old_snapshot_at_first_level_ = false;
   bool has_seen_damage_ = false;
-  bool has_forced_recovery_ = false;
 };
 
 }  // namespace warren::sim::multi_node

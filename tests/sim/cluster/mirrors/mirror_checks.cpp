@@ -82,6 +82,8 @@ void MirrorChecks::observe(const Member& member, ShardIndex index) {
   const bool news = index == shard::kControllerShard &&
                     (generation_ == 0 || younger || (generation.id == generation_ && catalog.revision() > revision_));
   has_forked_ |= !generation.ancestors.empty();
+  member.threads[index].shard->queues().divergent().for_each(
+      [&](const shard::HeldMessages& held) { replayed_late_.insert(held.queue.definition.name); });
   if (news) generation_ = generation.id, revision_ = catalog.revision();
   for (std::size_t number = 0; number < checks_.entities().size(); ++number) {
     const Entity& entity = checks_.entities()[number];
@@ -89,7 +91,6 @@ void MirrorChecks::observe(const Member& member, ShardIndex index) {
     const broker::QueueDefinition* queue = find(catalog, entity);
     if (queue == nullptr) continue;
     if (news) on_queue_changed(number, *queue, catalog);
-    if (index == shard::kControllerShard) note_reduction(number, member, *queue);
     if (member.shard_of(*queue) != index) continue;
     check_mirror(number, member, *queue);
     note_missing_senders(number, member, *queue);
@@ -107,12 +108,6 @@ void MirrorChecks::observe(const Member& member, ShardIndex index) {
       sim_.fail("an epoch has one owner, in all generations", "{} is owned by nodes {} and {} in epoch {}", entity.name,
                 first.value, self.value, queue->ref.epoch.value);
   }
-}
-
-void MirrorChecks::note_reduction(std::size_t entity, const Member& member, const broker::QueueDefinition& queue) {
-  const Revision reduced = queue.history->reduced_revision;
-  if (std::exchange(reduced_revisions_[{member.index, entity}], reduced) < reduced)
-    reduced_in_.emplace(entity, member.controller()->generation().id);
 }
 
 // A mirror without memory to buffer its catch-up has no table of senders until the catch-up ends. If it takes over
@@ -327,8 +322,8 @@ void MirrorChecks::drained(std::size_t number, bool redelivered) {
   const std::string& name = checks_.entities()[publish.queue].name;
   // Divergent messages are republished to the owner, and once more if the first result is unknown.
   // After force_boot, a quorum queue also accepts the open publishes again, because both sides may have served it.
-  const bool may_repeat = !name.starts_with(kQuorumPrefix) || republished_.contains(name) || losses_.accepts_any_loss();
-  const bool replayed = replayed_.contains(number) && may_repeat;
+  const bool may_repeat = !name.starts_with(kQuorumPrefix) || losses_.was_republished(name) || losses_.was_forced(name);
+  const bool replayed = (replayed_.contains(number) && may_repeat) || losses_.was_republished(MessageKey{name, number});
   if (replayed) ++checks_.counts["divergent messages replayed"];
   if (replayed && (redelivered || !publish.seen)) return;
   // The merged copy is the earlier one, and has the flag.
@@ -357,11 +352,6 @@ void MirrorChecks::note_generations(const cluster::LogGeneration& last) {
     };
     // The shard of the queue may learn of another generation later than the controller.
     if (is_abandoned(generation) || is_abandoned(published_in_[number])) replayed_.insert(number);
-    // The winner may descend from a mirror that the loser has dropped, so the loser republishes the whole epoch.
-    const auto has_dropped_mirror = [&](const auto& one) {
-      return one.first == publish.queue && is_abandoned(one.second);
-    };
-    if (std::ranges::any_of(reduced_in_, has_dropped_mirror)) replayed_.insert(number);
     if (is_abandoned(published_in_[number])) out_of_order_.insert(number);
     // A node that abandoned its generation republishes what it had accepted, but a restart loses transient messages.
     publish.is_divergent = is_abandoned(generation) && !publish.transient && publish.epoch;
@@ -369,30 +359,6 @@ void MirrorChecks::note_generations(const cluster::LogGeneration& last) {
     if (publish.is_divergent) ++checks_.counts["divergent messages to replay"];
     // The holders are tracked for the newest generation only.
     publish.has_outlived_holders |= generation != last.id;
-  }
-}
-
-void MirrorChecks::on_log_line(std::string_view line) {
-  const std::size_t begin = line.find('\'') + 1;
-  const std::string_view queue = line.substr(begin, line.find('\'', begin) - begin);
-  if (line.find("messages republished to") != line.npos) replayed_late_.emplace(queue);
-  if (line.ends_with("be republished") && republished_.emplace(queue).second && queue.starts_with(kQuorumPrefix))
-    ++checks_.counts[checks_.counts["forced recoveries"] + checks_.counts["recoveries on an outdated mirror"] == 0
-                         ? "quorum queues republished"
-                         : "republished after force_boot"];
-}
-
-void MirrorChecks::on_forced_recovery(const broker::Catalog& catalog) {
-  for (Publish& publish : checks_.publishes()) {
-    const broker::QueueDefinition* queue = find(catalog, checks_.entities()[publish.queue]);
-    const auto watched = watched_.find(publish.queue);
-    if (queue == nullptr || watched == watched_.end()) continue;
-    // The nodes may have been removed from the in-sync set without this one knowing it.
-    const bool set_has_changed = std::pair(queue->ref.epoch, queue->mirrors_version) <
-                                 std::pair(watched->second.epoch, watched->second.mirrors_version);
-    publish.is_unknown_to_recovery |= publish.epoch > queue->ref.epoch || set_has_changed;
-    // The former owner then republishes the epoch (decision 24).
-    if (set_has_changed) replayed_.insert(static_cast<std::size_t>(&publish - checks_.publishes().data()));
   }
 }
 

@@ -76,10 +76,6 @@ class MirrorChecks {
   void drained(std::size_t publish, bool redelivered);
   // Finds the messages of other generations than the last one. Call before the queues are drained.
   void note_generations(const cluster::LogGeneration& last);
-  // Finds reports of divergent messages that were republished in the log of a node.
-  void on_log_line(std::string_view line);
-  // The node with this catalog is about to force a recovery. Finds the messages that it cannot know of.
-  void on_forced_recovery(const broker::Catalog& catalog);
 
   // The node's WAL is damaged, which may also take the records of deliveries by its earlier processes.
   void on_damage(const Member& member);
@@ -132,7 +128,6 @@ class MirrorChecks {
   // Whether the owner has some of these messages in that epoch.
   bool is_at_owner(const broker::QueueDefinition& queue, QueueRef ref, const broker::PositionSet& some) const;
   void check_mirror(std::size_t entity, const Member& member, const broker::QueueDefinition& queue);
-  void note_reduction(std::size_t entity, const Member& member, const broker::QueueDefinition& queue);
   void note_missing_senders(std::size_t entity, const Member& member, const broker::QueueDefinition& queue);
   void observe_mirrors(std::size_t entity, const shard::QueueHost& host, QueueRef queue);
 
@@ -153,7 +148,6 @@ class MirrorChecks {
   std::map<std::size_t, std::uint64_t> confirmed_;  // by publish: the generation that confirmed it
   std::map<std::size_t, std::uint64_t> published_in_;
   std::set<std::string, std::less<>> replayed_late_;     // queues that got divergent messages after note_contents()
-  std::set<std::string, std::less<>> republished_;       // queues of which a node has found divergent messages
   std::set<std::size_t> replayed_;                       // publishes that may come from an abandoned generation
   std::set<std::size_t> out_of_order_;                   // publishes that were republished
   std::map<std::size_t, broker::PositionSet> contents_;  // by entity
@@ -161,10 +155,8 @@ class MirrorChecks {
   // Publishes that had no confirm when a process ended, or when a mirror without a table of senders took over.
   std::set<std::size_t> may_be_resent_;
   bool has_small_buffers_ = false;
-  std::set<std::pair<MemberIndex, std::size_t>> without_senders_;              // mirrors, with their entities
-  std::map<std::pair<MemberIndex, std::size_t>, Revision> reduced_revisions_;  // as each node has last seen them
-  std::set<std::pair<std::size_t, std::uint64_t>> reduced_in_;  // entities, with a generation that dropped a mirror
-  std::set<std::size_t> merged_repeats_;                        // drained publishes that may come once more
+  std::set<std::pair<MemberIndex, std::size_t>> without_senders_;  // mirrors, with their entities
+  std::set<std::size_t> merged_repeats_;                           // drained publishes that may come once more
   std::set<std::size_t> expected_redelivered_;
   std::vector<Trigger> triggers_;
   std::set<std::tuple<QueueRef, NodeId, std::uint64_t>> catching_up_;  // with the replication id

@@ -158,7 +158,7 @@ void RetryWork::finish(Flow& flow) {
       flow.publisher.resend(message, ledger.is_confirmed_persistent(message) || rng_.one_in(2));
   if (!expect("every retry is confirmed", kRetriesEndWithin, is_confirmed, "a publisher lacks confirms")) return;
   // A merge never drops a message, so it may add an original whose retry the queue has accepted meanwhile.
-  if (world_.losses_.was_merged_late(ledger.queue())) ledger.promises().is_exactly_once = false;
+  if (world_.losses_.has_merged_late(ledger.queue())) ledger.promises().is_exactly_once = false;
   flow.consumer.set_role(RetryClient::Role::consumer);
   if (!world_.wait_for(kRetriesEndWithin, [&] { return !ledger.find_missing(); }) && !world_.sim_.failed())
     world_.sim_.fail(kLosesNoKeyedMessage, "message {} of {} has not arrived", *ledger.find_missing(), ledger.queue());

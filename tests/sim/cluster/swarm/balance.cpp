@@ -51,6 +51,7 @@ class Balance {
     if (!message.exchange) return {message.queue};
     std::set<std::size_t> queues;
     if (!history_.has_forked) follow_bindings(message, *message.exchange, queues);
+    for (const BoundQueue& bound : message.bound_queues) queues.insert(bound.queue);
     return queues;
   }
 
@@ -69,7 +70,7 @@ class Balance {
                          when(receipt.is_rejected, fate(rejected));
     const bool may_be_purged = queue.open_purges != 0 || queue.last_purge_answered >= message.published_at;
     return when(may_be_purged, fate(purged)) | when(rules.has_retention, fate(retention)) |
-           fates_by_deletion(message, queue, rules) | (deaths == 0 ? 0 : fates_after_death(message, number, deaths));
+           fates_by_deletion(message, queue) | (deaths == 0 ? 0 : fates_after_death(message, number, deaths));
   }
 
   // Returns the reasons that were true for any message.
@@ -77,7 +78,7 @@ class Balance {
     const bool has_delays = std::ranges::any_of(history_.exchanges, &ExchangeHistory::is_delayed);
     Fates fates =
         when(has_delays, fate(delayed_unroutable) | fate(queue_deleted) | fate(queue_gone)) |
-        when(history_.has_forked, fate(divergent_discarded) | fate(queue_deleted) | fate(queue_gone)) |
+        when(history_.has_forked, fate(queue_deleted) | fate(queue_gone)) |
         when(history_.last_node_removal != kNotYet, fate(queue_deleted) | fate(queue_gone) | fate(unsynced_promotion));
     // The clients use confirms or transactions, but a new binding gets the history of its exchange without either.
     fates |= when(std::ranges::any_of(history_.exchanges, &ExchangeHistory::keeps_history), fate(queue_unavailable));
@@ -99,6 +100,7 @@ class Balance {
                     fate(dead_letter_unroutable) | fate(dead_letter_cycle) | fate(dead_letter_unconfirmed));
       if (history_.has_forked)
         fates |= when(rules.least_expires_ms < kUnreached, fate(queue_expired)) |
+                 when(!queue.declaration.survives_restart(), fate(divergent_discarded)) |
                  when(queue.declaration.auto_delete || !queue.declaration.survives_restart(), fate(queue_auto_deleted));
       for (const QueueLife& life : queue.lives) fates |= counted_reasons(queue, life.causes);
     }
@@ -152,15 +154,36 @@ class Balance {
   }
 
   bool may_end_with_node(const MessageHistory& message, const QueueHistory& queue, const Rules& rules) const {
-    if (history_.has_forked)
-      return !is_stored(message, queue) || rules.promotes_any_mirror || history_.last_node_removal != kNotYet;
+    if (history_.has_forked) {
+      const auto is_removed = [&](NodeId node) { return history_.removed_nodes.contains(node); };
+      return !is_stored(message, queue) || rules.promotes_any_mirror ||
+             std::ranges::any_of(queue.holders, is_removed) || queue.last_replica_replaced >= message.published_at;
+    }
     return (!is_stored(message, queue) && history_.last_process_end >= message.published_at) ||
            (rules.promotes_any_mirror && queue.last_owner_change != kNotYet) || queue.last_owner_removal != kNotYet;
   }
 
-  Fates fates_by_deletion(const MessageHistory& message, const QueueHistory& queue, const Rules& rules) const {
+  // Whether the deletion may have taken the message. It cannot take one that is on another side of a split.
+  bool may_take(const Deletion& deletion, const MessageHistory& message) const {
+    const auto discarded_at = [&](std::uint64_t generation) {
+      const auto found = history_.discarded_at.find(generation);
+      return found == history_.discarded_at.end() ? std::nullopt : std::optional(found->second);
+    };
+    const auto number = static_cast<std::size_t>(&message - history_.messages.data());
+    // A side whose node has lost power may never have stored its generation.
+    for (const auto& [side, messages] : deletion.held_elsewhere)
+      if (messages.contains(number) && (discarded_at(side) || side == history_.last_generation)) return false;
+    const std::uint64_t own = deletion.lineage.empty() ? 0 : deletion.lineage.back();
+    const bool was_known = std::ranges::count(message.known_queues, deletion.id) != 0;
+    if (deletion.at < message.published_at) return was_known && message.generation == own;
+    if (message.generation == 0 || std::ranges::count(deletion.lineage, message.generation) != 0) return true;
+    // It was published on another side, and may have been republished since.
+    return discarded_at(message.generation).value_or(0) <= deletion.at;
+  }
+
+  Fates fates_by_deletion(const MessageHistory& message, const QueueHistory& queue) const {
     if (history_.has_forked)
-      return when(queue.was_delete_requested || queue.declaration.auto_delete || rules.least_expires_ms < kUnreached,
+      return when(std::ranges::any_of(queue.deletions, [&](const Deletion& one) { return may_take(one, message); }),
                   kUncounted);
     Fates fates = 0;
     for (const QueueLife& life : queue.lives) {
@@ -183,7 +206,7 @@ class Balance {
     const std::string* key = text_argument(queue, "x-dead-letter-routing-key");
     if (exchange == nullptr) return rules.has_dead_letter_policy ? kUncounted : deaths;
     if (*exchange == "missing") return fate(dead_letter_unroutable) | kHeld;
-    if (!exchange->empty() || key == nullptr || history_.has_forked) return kUncounted;
+    if (!exchange->empty() || key == nullptr) return kUncounted;
     if (*key == queue.declaration.name) {
       // A rejected message makes no cycle. It is published, and its own queue may be full or unable to confirm it.
       const bool may_be_dropped =
@@ -193,8 +216,11 @@ class Balance {
     const auto found =
         std::ranges::find_if(history_.queues, [&](const auto& one) { return one.declaration.name == *key; });
     // A node that has the source in its catalog also has every queue that was declared earlier and not deleted.
-    const bool had_target = found->lives.size() == 1 && found->lives.front().deleted_at == kNotYet &&
-                            !queue.lives.empty() && found->lives.front().created_at < queue.lives.front().created_at;
+    const bool had_target = history_.has_forked
+                                ? !queue.has_lacked_target && found->deletions.empty()
+                                : found->lives.size() == 1 && found->lives.front().deleted_at == kNotYet &&
+                                      !queue.lives.empty() &&
+                                      found->lives.front().created_at < queue.lives.front().created_at;
     const bool is_published_once =
         rules.has_at_most_once || !is_stored(message, queue) || !found->declaration.survives_restart();
     const bool may_end_in_flight = is_published_once && history_.last_process_end >= message.published_at;

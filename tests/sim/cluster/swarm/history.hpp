@@ -7,6 +7,7 @@
 #include <limits>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -41,17 +42,31 @@ struct QueueLife {
   Epoch used_in = {};
 };
 
+// A deletion of a queue in one generation. Unlike a QueueLife, it needs no single order of catalogs.
+struct Deletion {
+  QueueId id;
+  Micros at = 0;
+  std::vector<std::uint64_t> lineage;  // the ids of its generation's ancestors, and then its own
+  // By generation: messages that the queue had at that time on another side of a split.
+  std::map<std::uint64_t, std::set<std::size_t>> held_elsewhere = {};
+};
+
 struct QueueHistory {
   broker::QueueDefinition declaration;  // every client declares it like this
   bool allows_no_ack = false;           // clients may get and consume without acks
   bool may_be_converted = false;        // an operator has asked for another type
   std::vector<QueueLife> lives = {};    // in order; only the last one may exist
 
+  // In any generation.
+  std::vector<Deletion> deletions = {};
+  std::set<NodeId> holders = {};           // the nodes that have had a replica
+  bool has_lacked_target = false;          // a catalog had it, but not the queue that gets its dead letters
+  Micros last_replica_replaced = kNotYet;  // a backup has replaced the disk with the only replica of some messages
+
   // Requests without a final answer stay open for ever: they may take effect at any time.
   int open_deletes = 0;
   int open_deletes_if_unused = 0;
   int open_purges = 0;
-  bool was_delete_requested = false;
   bool was_consumed = false;  // basic.consume was sent
   Micros last_purge_answered = kNotYet;
 
@@ -98,6 +113,14 @@ enum class PublishState : std::uint8_t {
   refused,      // nacked or returned
 };
 
+// A queue with one particular binding.
+struct BoundQueue {
+  std::size_t queue = 0;
+  std::uint64_t generation = 0;
+  std::uint64_t binding = 0;  // its number in that generation
+  auto operator<=>(const BoundQueue&) const = default;
+};
+
 struct MessageHistory {
   PublishState state = PublishState::sent;
   Micros published_at = 0;
@@ -106,6 +129,8 @@ struct MessageHistory {
   std::size_t queue = 0;                     // with the default exchange
   Revision revision = {};                    // every shard of the publisher's node had at least this catalog
   std::vector<QueueId> known_queues = {};    // in the catalog of any of these shards
+  std::uint64_t generation = 0;              // of that node's catalog
+  std::set<BoundQueue> bound_queues = {};    // on that node, from the publish until it was accepted
   bool is_transactional = false;
   bool is_persistent = true;
   bool has_ttl = false;
@@ -136,8 +161,12 @@ struct History {
 
   Micros last_process_end = kNotYet;
   Micros last_node_removal = kNotYet;  // when one was requested or committed
-  // The Raft log had more than one generation, or only one member. There is then no single order of catalogs, and a
-  // definition may be lost with its generation, so the lives of the queues are not known.
+  Micros last_restore = kNotYet;
+  std::set<NodeId> removed_nodes;                // set at the end of the run
+  std::uint64_t last_generation = 0;             // likewise
+  std::map<std::uint64_t, Micros> discarded_at;  // when a running node first discarded each losing generation
+  // The Raft log had more than one generation, or only one member, or a node was restored. There is then no single
+  // order of catalogs, and a definition may be lost with its generation, so the lives of the queues are not known.
   bool has_forked = false;
   // Set at the end of the run: a delayed exchange still has messages for a queue that stays full.
   bool has_waiting_delayed = false;

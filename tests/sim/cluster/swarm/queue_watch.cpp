@@ -19,9 +19,38 @@ const broker::QueueDefinition* find_queue(const broker::Catalog& catalog, std::s
   return vhost == nullptr ? nullptr : catalog.find_queue(vhost->id, name);
 }
 
+std::uint64_t generation_of(const broker::Catalog& catalog) {
+  const std::vector<std::uint64_t>& ids = catalog.counters().generations.ids;
+  return ids.empty() ? 0 : ids.back();
+}
+
+std::set<BoundQueue> bound_queues(const History& history, const MessageHistory& message, const Member& server) {
+  std::set<BoundQueue> queues;
+  const ExchangeHistory* exchange = message.exchange ? &history.exchanges[*message.exchange] : nullptr;
+  if (exchange == nullptr || exchange->kind.routing != Routing::all || exchange->is_delayed()) return queues;
+  for (std::size_t queue = 0; queue < history.queues.size(); ++queue) {
+    const auto bound_on = [&](const ShardThread& thread) {
+      const broker::Catalog& catalog = thread.shard->catalog();
+      const broker::VhostDefinition* vhost = catalog.find_vhost("/");
+      const broker::Binding* binding = vhost == nullptr ? nullptr
+                                                        : catalog.find_binding({vhost->id,
+                                                                                exchange->name,
+                                                                                broker::DestinationKind::queue,
+                                                                                queue_name(queue),
+                                                                                std::string(kRoutingKey),
+                                                                                {}});
+      return BoundQueue{queue, generation_of(catalog), binding == nullptr ? 0 : binding->number};
+    };
+    const BoundQueue first = bound_on(server.threads.front());
+    const auto agrees = [&](const ShardThread& thread) { return bound_on(thread) == first; };
+    if (first.binding != 0 && std::ranges::all_of(server.threads, agrees)) queues.insert(first);
+  }
+  return queues;
+}
+
 void QueueWatch::observe(const Member& member, ShardIndex index) {
   const broker::Catalog& catalog = member.threads[index].shard->catalog();
-  history_.has_forked |= !catalog.counters().generations.ids.empty();
+  history_.has_forked |= generation_of(catalog) != 0 || history_.last_restore != kNotYet;
   if (history_.has_forked) return;
   // Before a node has applied an entry, its catalog is from its disk, and that of a ram node is incomplete.
   const bool is_committed = index == shard::kControllerShard && member.controller()->status().applied != 0;

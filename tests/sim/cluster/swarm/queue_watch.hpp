@@ -13,6 +13,10 @@ namespace warren::sim::multi_node::swarm {
 
 // Returns the queue of the default vhost with this name, or null.
 const broker::QueueDefinition* find_queue(const broker::Catalog& catalog, std::string_view name);
+// Zero: the generation that the cluster began with.
+std::uint64_t generation_of(const broker::Catalog& catalog);
+// Returns the queues to which the message's exchange routes every message at once, on all shards of the node.
+std::set<BoundQueue> bound_queues(const History& history, const MessageHistory& message, const Member& server);
 
 class QueueWatch {
  public:

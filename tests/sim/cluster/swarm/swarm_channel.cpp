@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "tests/sim/cluster/swarm/queue_watch.hpp"
+
 namespace warren::sim::multi_node::swarm {
 namespace {
 
@@ -37,9 +39,9 @@ std::string SwarmChannel::unanswered() const {
 
 void SwarmChannel::on_method(const amqp::Method& method, const Member& server) {
   if (const auto* ack = std::get_if<amqp::BasicAck>(&method))
-    return on_confirm(ack->delivery_tag, ack->multiple, PublishState::accepted);
+    return on_confirm(ack->delivery_tag, ack->multiple, PublishState::accepted, server);
   if (const auto* nack = std::get_if<amqp::BasicNack>(&method))
-    return on_confirm(nack->delivery_tag, nack->multiple, PublishState::refused);
+    return on_confirm(nack->delivery_tag, nack->multiple, PublishState::refused, server);
   if (const auto* close = std::get_if<amqp::ChannelClose>(&method)) return on_refused(*close);
   if (const auto* cancel = std::get_if<amqp::BasicCancel>(&method)) {
     shared_.sim.log("{}: the broker cancels {}", name_, cancel->consumer_tag);
@@ -77,8 +79,11 @@ void SwarmChannel::on_reply(const amqp::Method& method, const Member& server) {
     --history.queues[request_.queue].open_purges;
     history.queues[request_.queue].last_purge_answered = shared_.sim.now;
   }
-  if (is_one_of<amqp::TxCommitOk>(method))
-    for (const std::size_t message : std::exchange(in_transaction_, {})) set_state(message, PublishState::accepted);
+  if (!is_one_of<amqp::TxCommitOk>(method)) return;
+  for (const std::size_t message : std::exchange(in_transaction_, {})) {
+    set_state(message, PublishState::accepted);
+    note_accepted(message, server);
+  }
 }
 
 // The probe consumes first, so that its queue does not expire.
@@ -90,12 +95,22 @@ void SwarmChannel::continue_probe(const amqp::Method& method, const Member& serv
   start_consumer(std::move(consume));
 }
 
-void SwarmChannel::on_confirm(std::uint64_t tag, bool multiple, PublishState state) {
+void SwarmChannel::on_confirm(std::uint64_t tag, bool multiple, PublishState state, const Member& server) {
   if (!multiple && !unconfirmed_.contains(tag))
     return shared_.sim.fail("a publish has one answer", "{} got another one for the tag {}", name_, tag);
   for (auto one = multiple ? unconfirmed_.begin() : unconfirmed_.find(tag);
-       one != unconfirmed_.end() && one->first <= tag; one = unconfirmed_.erase(one))
+       one != unconfirmed_.end() && one->first <= tag; one = unconfirmed_.erase(one)) {
     set_state(one->second, state);
+    note_accepted(one->second, server);
+  }
+}
+
+void SwarmChannel::note_accepted(std::size_t number, const Member& server) {
+  MessageHistory& message = shared_.history.messages[number];
+  if (message.state != PublishState::accepted) return;
+  if (!is_transactional_) shared_.on_accepted(server);
+  const std::set<BoundQueue> bound = bound_queues(shared_.history, message, server);
+  std::erase_if(message.bound_queues, [&](const BoundQueue& one) { return !bound.contains(one); });
 }
 
 // A returned message is confirmed too, and stays refused.

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -21,6 +22,7 @@ struct Shared {
   History& history;
   std::map<std::string, long>& counts;
   Rng rng;
+  std::function<void(const Member& server)> on_accepted = {};  // a client has got a confirm
 };
 
 class SwarmChannel {
@@ -109,8 +111,9 @@ class SwarmChannel {
   // ---- swarm_channel.cpp ----
   void on_reply(const amqp::Method& method, const Member& server);
   void continue_probe(const amqp::Method& method, const Member& server);
-  void on_confirm(std::uint64_t tag, bool multiple, PublishState state);
+  void on_confirm(std::uint64_t tag, bool multiple, PublishState state, const Member& server);
   void set_state(std::size_t message, PublishState state);
+  void note_accepted(std::size_t message, const Member& server);
   void on_refused(const amqp::ChannelClose& close);
   void on_deleted();
   void note_use();

@@ -68,9 +68,7 @@ void SwarmWork::check_end() {
   for (swarm::SwarmClient& client : clients_)
     if (client.connected()) world_.disconnect(client);
   if (!check_exclusive_queues_end() || !probe_through_every_node()) return;
-  ++shared_.counts[world_.losses_.accepts_any_loss() ? "balances given up by an operator"
-                   : history_.has_forked             ? "balances after a fork"
-                                                     : "complete balances"];
+  ++shared_.counts[history_.has_forked ? "balances after a fork" : "complete balances"];
   std::optional<Violation> violation;
   const bool has_settled = world_.wait_for(kSwarmSettleMax, [&] {
     violation = unsettled();
@@ -181,7 +179,12 @@ std::optional<Violation> SwarmWork::unsettled() {
         return Violation{"divergent messages are republished", member->identity.name + " still has some"};
   if (delayed != 0 && !is_any_full)
     return Violation{std::string(kEmpties), fmt::format("delayed exchanges keep {} messages", delayed)};
-  if (violation || world_.losses_.accepts_any_loss()) return violation;
+  if (violation) return violation;
+  history_.last_generation = swarm::generation_of(catalog);
+  for (const swarm::QueueHistory& queue : history_.queues)
+    for (const NodeId node : queue.holders)
+      if (catalog.node(node) == nullptr || world_.checks_.is_leaving(node) || world_.checks_.is_erased(node))
+        history_.removed_nodes.insert(node);
   for (swarm::ExchangeHistory& exchange : history_.exchanges)
     exchange.is_gone = catalog.find_exchange(vhost, exchange.name) == nullptr;
   broker::RemovalCounts removed = removed_by_ended_;

@@ -92,7 +92,6 @@ void SwarmChannel::delete_queue(const Member& server) {
   // A stream ignores the condition, as in RabbitMQ.
   request_.is_if_unused = if_unused && !queue.is_stream();
   ++(request_.is_if_unused ? queue.open_deletes_if_unused : queue.open_deletes);
-  queue.was_delete_requested = true;
   request("queue.delete", amqp::QueueDelete{.queue = queue.declaration.name,
                                             .if_unused = if_unused,
                                             .if_empty = shared_.features.has("if-empty") && shared_.rng.one_in(2)});
@@ -206,6 +205,8 @@ void SwarmChannel::publish_one(const Member& server, std::optional<std::size_t> 
     for (const QueueHistory& one : history.queues)
       if (const auto* known = find_queue(catalog, one.declaration.name)) message.known_queues.push_back(known->ref.id);
   }
+  message.generation = generation_of(server.shard->catalog());
+  message.bound_queues = bound_queues(history, message, server);
   ByteBuffer properties;
   amqp::encode_properties(choose_properties(message), properties);
   std::string body = fmt::format("{}.", number);

@@ -27,7 +27,15 @@ SwarmWork::SwarmWork(World& world, std::uint64_t seed)
                         world_.members_[client.at()]->identity.self == session.node;
                });
              }),
-      has_faults_(!shared_.rng.one_in(10)) {}
+      split_watch_(world.sim_, history_, world.members_),
+      has_faults_(!shared_.rng.one_in(10)) {
+  shared_.on_accepted = [this](const Member& server) { split_watch_.on_accepted(server); };
+}
+
+void SwarmWork::observe(const Member& member, ShardIndex index, const shard::ShardEffects& effects) {
+  split_watch_.observe(member, index, effects);
+  watch_.observe(member, index);
+}
 
 void SwarmWork::start() {
   Rng& rng = shared_.rng;
@@ -54,13 +62,14 @@ void SwarmWork::take_turn(std::size_t number) {
   swarm::SwarmClient& client = clients_[number];
   if (client.is_stopped() && !client.connected()) return;
   // The long isolation of a node is there for the timeouts, and needs no more messages than the faults before it.
-  const bool is_slow = world_.faults_off_ && !client.is_stopped();
+  const Micros now = world_.sim_.now;
+  const bool is_slow = (world_.faults_off_ || (now > slow_from_ && now < slow_until_)) && !client.is_stopped();
   const auto pause_max = static_cast<std::uint64_t>((is_slow ? 400 : 30) * kMilli);
   world_.schedule(kMilli + static_cast<Micros>(shared_.rng.below(pause_max)), 0, ClientTurn{number});
   if (!client.connected()) {
     Member& server = world_.any();
     const bool is_witness = server.identity.kind == broker::NodeKind::witness;
-    if (!server.up() || server.frozen(world_.sim_.now) || !server.serving || is_witness) return;
+    if (!server.up() || server.frozen(world_.sim_.now) || !server.serving || is_witness || !may_use(server)) return;
     world_.open_session(server, number);
   }
   Member& server = *world_.members_[client.at()];
@@ -87,7 +96,8 @@ const SwarmWork::Choice SwarmWork::kOperations[] = {
 };
 
 void SwarmWork::operate(Member& at) {
-  if (shared_.rng.one_in(2)) run_one_of(kOperations, at);
+  const bool is_slow = world_.sim_.now > slow_from_ && world_.sim_.now < slow_until_;
+  if (shared_.rng.one_in(is_slow ? 40 : 2) && may_use(at)) run_one_of(kOperations, at);
 }
 
 void SwarmWork::run_one_of(std::span<const Choice> choices, Member& member) {
@@ -206,6 +216,12 @@ const SwarmWork::Choice SwarmWork::kFaults[] = {
        work.world_.cut_random_links();
        work.world_.schedule(work.world_.random_duration(2 * kSwarmFaultMax), 0, HealNetwork{});
      }},
+    {"splits", [](SwarmWork& work, Member& member) { work.split(member); }},
+    {"frequent splits", [](SwarmWork& work, Member& member) { work.split(member); }},
+    {"reboots", [](SwarmWork& work, Member&) { work.reboot_some_hosts(); }},
+    {"lost disc nodes", [](SwarmWork& work, Member&) { work.lose_disc_nodes(); }},
+    {"force_boot", [](SwarmWork& work, Member& member) { work.force_boot(member); }},
+    {"restores", [](SwarmWork& work, Member& member) { work.back_up_or_restore(member); }},
     {"frozen owners", [](SwarmWork& work, Member& member) { work.take_owner_away(member, true); }},
     {"isolated owners", [](SwarmWork& work, Member& member) { work.take_owner_away(member, false); }},
     {"slow links",
@@ -246,7 +262,7 @@ const SwarmWork::Choice SwarmWork::kFaults[] = {
 };
 
 void SwarmWork::inject_fault(Member& member) {
-  if (has_faults_) run_one_of(kFaults, member);
+  if (has_faults_ && !world_.faults_off_) run_one_of(kFaults, member);
 }
 
 // The owner of a queue with copies is away for longer than a failover and most timers of the queue take. It then
@@ -257,7 +273,7 @@ void SwarmWork::take_owner_away(const Member& at, bool is_frozen) {
   if (owner == nullptr) return;
   const Micros duration = world_.timeouts_.detection_delay() + kSecond + world_.random(kSwarmFaultMax);
   // Further faults would often take the majority that the failover needs.
-  world_.quiet_until_ = world_.sim_.now + duration;
+  world_.quiet_until_ = std::max(world_.quiet_until_, world_.sim_.now + duration);
   if (is_frozen) return world_.freeze(*owner, duration);
   world_.sim_.log("{} is isolated for {} ms", owner->identity.name, duration / kMilli);
   for (const auto& other : world_.members_)
@@ -286,6 +302,7 @@ void SwarmWork::on_process_end(const Member& member) {
 }
 
 void SwarmWork::heal() {
+  side_with_clients_ = {};
   for (swarm::SwarmClient& client : clients_) client.stop();
   for (const auto& member : world_.members_) set_memory_alarm(*member, false);
 }

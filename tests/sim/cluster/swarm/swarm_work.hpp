@@ -10,6 +10,7 @@
 
 #include "broker/counts/removals.hpp"
 #include "tests/sim/cluster/swarm/queue_watch.hpp"
+#include "tests/sim/cluster/swarm/split_watch.hpp"
 #include "tests/sim/cluster/swarm/swarm_client.hpp"
 
 namespace warren::sim::multi_node {
@@ -26,7 +27,7 @@ class SwarmWork {
   // An operator changes a policy or a queue through this node.
   void operate(Member& at);
   void inject_fault(Member& member);
-  void observe(const Member& member, ShardIndex index) { watch_.observe(member, index); }
+  void observe(const Member& member, ShardIndex index, const shard::ShardEffects& effects);
   // Call before the process of the node ends.
   void on_process_end(const Member& member);
   // Ends the faults that only this mix has, and the requests of its clients.
@@ -41,6 +42,16 @@ class SwarmWork {
   struct Choice {
     std::string_view name;
     void (*run)(SwarmWork& work, Member& member);
+  };
+  // One side of a split that cuts one node off.
+  struct Side {
+    MemberIndex cut_off = 0;
+    bool is_that_node = false;  // otherwise all other nodes
+  };
+  struct Backup {
+    Member& member;
+    NodeId node;
+    Disk disk;
   };
   static const Choice kOperations[];
   static const Choice kFaults[];
@@ -60,6 +71,16 @@ class SwarmWork {
   void fail_after_request(Member& server);
   void set_memory_alarm(Member& member, bool is_on);
 
+  // ---- swarm_recovery.cpp ----
+  Micros cut_off(const Member& member, Micros duration);
+  void split(const Member& member);
+  // Whether clients and operators use this node at present.
+  bool may_use(const Member& member) const;
+  void reboot_some_hosts();
+  void lose_disc_nodes();
+  void force_boot(Member& member);
+  void back_up_or_restore(Member& member);
+
   // ---- swarm_conclusion.cpp ----
   bool wait_for_answers();
   bool check_exclusive_queues_end();
@@ -72,9 +93,16 @@ class SwarmWork {
   swarm::History history_;
   swarm::Shared shared_;
   swarm::QueueWatch watch_;
+  swarm::SplitWatch split_watch_;
   std::deque<swarm::SwarmClient> clients_;  // in the order of World::connections_
   broker::RemovalCounts removed_by_ended_;  // processes
   bool has_faults_;
+  int long_faults_ = 0;
+  std::optional<Side> side_with_clients_;  // none: clients use all nodes
+  // Clients are slow in the middle of a long split.
+  Micros slow_from_ = 0;
+  Micros slow_until_ = 0;
+  std::optional<Backup> backup_;
 };
 
 }  // namespace warren::sim::multi_node
