@@ -168,6 +168,7 @@ catalog_sources = files(
   'catalog/policies/policy_checks.cpp',
   'catalog/policies/policy_commands.cpp',
   'catalog/policies/policy_list.cpp',
+  'catalog/replicated_catalog.cpp',
   'catalog/tenants.cpp',
   'catalog/topology.cpp',
   'catalog/topology_commands.cpp',

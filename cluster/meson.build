@@ -1,4 +1,5 @@
 cluster_sources = files(
+  'controller/cluster_shape.cpp',
   'controller/cluster_view.cpp',
   'controller/components.cpp',
   'controller/control_messages.cpp',

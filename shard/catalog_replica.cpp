@@ -8,6 +8,7 @@
 
 #include "base/check.hpp"
 #include "broker/catalog/codec/catalog_snapshot.hpp"
+#include "cluster/controller/cluster_shape.hpp"
 #include "shard/sessions/close_reasons.hpp"
 
 namespace warren::shard {
@@ -252,9 +253,11 @@ void CatalogReplica::react_to_node(const broker::Change& change, CatalogActions&
   if (const auto* up = std::get_if<broker::NodeWentUp>(&change)) {
     if (up->node != self_) {
       // It is the former process that was given up, and the actions must find the new one available.
-      std::vector<NodeId> given_up = catalog_.given_up();
-      if (up->restarted) std::erase(given_up, up->node);
-      catalog_.set_given_up(std::move(given_up));
+      broker::PeerStates peers = catalog_.peers();
+      for (broker::PeerState& peer : peers)
+        if (up->restarted && peer.node == up->node && !peer.may_be_awaited())
+          peer.observed = broker::PeerState::Observed::unresponsive;
+      catalog_.set_peers(std::move(peers));
       // A restart does not drop the peer's state here: this entry may be applied late, when batches from the new
       // process have arrived. PeerReset comes at the right time.
       if (up->restarted) actions.push_back(RestartPeer{up->node});
@@ -278,7 +281,7 @@ void CatalogReplica::react_to_node(const broker::Change& change, CatalogActions&
       const auto* drop = std::get_if<DropPeer>(&action);
       return drop != nullptr && drop->lost.node == ended->node;
     });
-    if (!is_dropped && !contains(catalog_.given_up(), ended->node)) actions.push_back(DropPeer{{ended->node}, true});
+    if (!is_dropped && catalog_.peer(ended->node).may_be_awaited()) actions.push_back(DropPeer{{ended->node}, true});
     actions.push_back(ResolvePeer{{ended->node, true}});
   } else if (const auto* removed = std::get_if<broker::NodeRemoved>(&change)) {
     if (removed->node.id != self_) return actions.push_back(DropPeer{{removed->node.id}});
@@ -295,23 +298,26 @@ void CatalogReplica::react_to_node(const broker::Change& change, CatalogActions&
   }
 }
 
-CatalogActions CatalogReplica::set_absent(const cluster::AbsentPeers& absent) {
+CatalogActions CatalogReplica::set_peers(const broker::PeerStates& peers) {
+  if (peers == catalog_.peers()) return {};
+  const broker::PeerStates before = catalog_.peers();
+  catalog_.set_peers(peers);
   CatalogActions actions;
-  const cluster::AbsentPeers before{catalog_.unreachable(), catalog_.given_up(), catalog_.ending(), catalog_.overdue()};
-  catalog_.set_unreachable(absent.unreachable);
-  catalog_.set_given_up(absent.given_up);
-  catalog_.set_ending(absent.ending);
-  catalog_.set_overdue(absent.overdue);
-  for (const NodeId node : absent.unreachable)
-    if (!contains(before.unreachable, node)) actions.push_back(AwaitPeer{node});
-  for (const NodeId node : absent.given_up)
-    if (!contains(before.given_up, node)) actions.push_back(DropPeer{{node, false}, true});
-  std::set<NodeId> resolved;
-  std::ranges::set_difference(before.unreachable, absent.unreachable, std::inserter(resolved, resolved.end()));
-  std::ranges::set_difference(before.given_up, absent.given_up, std::inserter(resolved, resolved.end()));
-  std::ranges::set_difference(before.ending, absent.ending, std::inserter(resolved, resolved.end()));
-  for (const NodeId node : resolved) actions.push_back(ResolvePeer{{node, has_ended(node)}});
-  if (absent.overdue != before.overdue) actions.push_back(EndWaits{});
+  bool ends_waits = false;
+  for (const broker::PeerState& now : peers) {
+    const broker::PeerState was = state_of(before, now.node);
+    if (now.is_missing() && !was.is_missing()) actions.push_back(AwaitPeer{now.node});
+    if (!now.may_be_awaited() && was.may_be_awaited()) actions.push_back(DropPeer{{now.node, false}, true});
+    ends_waits |= now.is_overdue && !was.is_overdue;
+  }
+  for (const broker::PeerState& was : before) {
+    const broker::PeerState now = catalog_.peer(was.node);
+    const bool is_resolved = (was.is_missing() && !now.is_missing()) ||
+                             (!was.may_be_awaited() && now.may_be_awaited()) || (was.is_ending && !now.is_ending);
+    if (is_resolved) actions.push_back(ResolvePeer{{was.node, has_ended(was.node)}});
+    ends_waits |= was.is_overdue && !now.is_overdue;
+  }
+  if (ends_waits) actions.push_back(EndWaits{});
   return actions;
 }
 
@@ -341,7 +347,8 @@ bool CatalogReplica::start_before(const broker::CatalogImage& next) {
 }
 
 CatalogReplica::Former CatalogReplica::describe() const {
-  Former former{ownership_of(catalog_), {}, catalog_.counters().generations.ids};
+  Former former{ownership_of(catalog_), {}, catalog_.counters().generations.ids,
+                cluster::find_partner(catalog_, self_)};
   catalog_.for_each_node([&](const broker::NodeDefinition& node) { former.nodes.push_back(node); });
   return former;
 }
@@ -393,7 +400,7 @@ void CatalogReplica::compare_nodes(const Former& former, CatalogActions& actions
   // Revisions of two generations cannot be compared, so a batch that waits for one might wait for ever. Two nodes
   // need no reset, which could arrive after this one is listed as running: each has marked the other down before it
   // committed anything alone, so their batches name only revisions that both generations have.
-  const bool is_pair = former.nodes.size() == 2 && catalog_.node_count() == 2;
+  const bool is_pair = former.partner && former.partner == cluster::find_partner(catalog_, self_);
   const bool is_forced = former.generations != catalog_.counters().generations.ids;
   const bool has_foreign_revisions = !is_pair && is_forced;
   for (const broker::NodeDefinition& was : former.nodes) {
@@ -401,7 +408,7 @@ void CatalogReplica::compare_nodes(const Former& former, CatalogActions& actions
     const broker::NodeDefinition* now = catalog_.node(was.id);
     const bool ended = has_ended(was.id) || now->incarnation != was.incarnation;
     const bool is_down = now == nullptr || !now->running;
-    const bool was_in_use = was.running || (was.may_return && !contains(catalog_.given_up(), was.id));
+    const bool was_in_use = was.running || (was.may_return && catalog_.peer(was.id).may_be_awaited());
     if (was_in_use && is_down && (ended || is_forced)) {
       actions.push_back(DropPeer{{was.id, ended}, true});
     } else {

@@ -16,7 +16,7 @@
 #include "broker/catalog/catalog.hpp"
 #include "broker/catalog/codec/catalog_image.hpp"
 #include "broker/session/session_messages.hpp"
-#include "cluster/controller/members/absent_peers.hpp"
+#include "broker/catalog/peer_state.hpp"
 #include "shard/queues/ownership.hpp"
 #include "shard/shard_settings.hpp"
 
@@ -174,8 +174,8 @@ class CatalogReplica {
   // another generation. Its queues must start as its own log left them, so that the divergent messages can be found.
   bool start_before(const broker::CatalogImage& next);
   CatalogActions replace(const broker::CatalogImage& image);
-  // Records which peers are unreachable, given up or ending. An empty result means that the shard need not react.
-  CatalogActions set_absent(const cluster::AbsentPeers& absent);
+  // Records what this node has observed of its peers. An empty result means that the shard need not react.
+  CatalogActions set_peers(const broker::PeerStates& peers);
 
   CatalogActions set_standing(const broker::Standing& standing, Instant now);
   // Returns a copy of the catalog for other shards.
@@ -187,6 +187,7 @@ class CatalogReplica {
     std::vector<QueueOwnership> queues;
     std::vector<broker::NodeDefinition> nodes;
     std::vector<std::uint64_t> generations;
+    NodeId partner;
   };
 
   // Whether the catalog says that this process is up.

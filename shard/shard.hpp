@@ -161,7 +161,7 @@ class Shard final : private CatalogFollower {
 
   void follow(const CatalogActions& actions) override;
   void replace_catalog(const broker::CatalogImage& image, std::vector<DivergentQueue> divergent) override;
-  bool set_absent_peers(const cluster::AbsentPeers& absent) override;
+  bool set_peer_states(const broker::PeerStates& peers) override;
   void set_standing(const broker::Standing& standing) override;
   void release_held_batches() override { pending_.held_batches.release(catalog(), accept_batches()); }
 

@@ -14,7 +14,7 @@
 #include "broker/queue/effects.hpp"
 #include "broker/session/connection_counts.hpp"
 #include "broker/session/session_messages.hpp"
-#include "cluster/controller/members/absent_peers.hpp"
+#include "broker/catalog/peer_state.hpp"
 #include "cluster/controller/status/space_status.hpp"
 #include "mirror/messages.hpp"
 #include "shard/divergent/divergent_queue.hpp"
@@ -52,8 +52,8 @@ struct ShardBatch {
   std::optional<std::uint8_t> peer_alarms = {};
   // The running nodes from which no heartbeats arrive. Set only if the list has changed, and only within a node.
   std::optional<std::vector<NodeId>> unreachable = {};
-  // The peers that are unreachable, given up or ending. Set only if they have changed, and only within a node.
-  std::optional<cluster::AbsentPeers> absent_peers = {};
+  // What the node has observed of its peers. Set only if it has changed, and only within a node.
+  std::optional<broker::PeerStates> peer_states = {};
   // What the node may do. Set only if it has changed, and only within a node.
   std::optional<broker::Standing> standing = {};
   // The nodes with failed or stalled disks. Set only if they have changed, and only within a node.
@@ -73,7 +73,7 @@ struct ShardBatch {
   bool empty() const {
     return catalog_image == nullptr && catalog_commands.empty() && replication.empty() && queue_commands.empty() &&
            session_events.empty() && history.empty() && session_messages.empty() && proposals.empty() &&
-           credit_bytes == 0 && !catalog_applied && !peer_alarms && !unreachable && !absent_peers && !standing &&
+           credit_bytes == 0 && !catalog_applied && !peer_alarms && !unreachable && !peer_states && !standing &&
            !sick_disks && !connections && !queue_sizes && replayed_keys.empty();
   }
 };

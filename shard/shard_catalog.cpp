@@ -27,8 +27,8 @@ void Shard::replace_catalog(const broker::CatalogImage& image, std::vector<Diver
   follow(actions);
 }
 
-bool Shard::set_absent_peers(const cluster::AbsentPeers& absent) {
-  const CatalogActions actions = replica_.set_absent(absent);
+bool Shard::set_peer_states(const broker::PeerStates& peers) {
+  const CatalogActions actions = replica_.set_peers(peers);
   if (actions.empty()) return false;
   follow(actions);
   release_held_batches();

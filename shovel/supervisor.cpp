@@ -41,14 +41,16 @@ bool may_be_outvoted(const cluster::ClusterView& view) {
   const raft::Configuration& group = view.raft.configuration;
   const auto missing = std::ranges::count_if(group.members(), [&](const raft::Member& member) {
     if (!member.voter || member.id == view.identity.self) return false;
-    return !view.reaches(member.id) || std::ranges::count(view.catalog.unreachable(), member.id) != 0 ||
+    return !view.reaches(member.id) || view.catalog.peer(member.id).is_missing() ||
            view.detector.reachability(member.id, view.identity.self) == cluster::Reachability::unreachable;
   });
   return static_cast<std::size_t>(missing) >= group.majority();
 }
 
 // Whether the catalog can change while one node is cut off.
-bool has_majority_without_one(const broker::Catalog& catalog) { return catalog.node_count() > 2; }
+bool has_majority_without_one(const broker::Catalog& catalog, NodeId self) {
+  return catalog.node_count() > 1 && !cluster::find_partner(catalog, self);
+}
 
 bool share_a_source(const LinkSettings& one, const LinkSettings& other) {
   return std::ranges::find_first_of(one.sources, other.sources, {}, &Uri::shown, &Uri::shown) != one.sources.end();
@@ -69,14 +71,14 @@ Conditions conditions_of(const cluster::Controller& controller, bool is_serving,
   const cluster::DetectorSettings& timeouts = view.detector.settings();
   Conditions conditions{
       .is_serving = is_serving && !view.is_shutting_down,
-      .is_cut_off = may_be_outvoted(view) || (view.catalog.node_count() > 2 && controller.may_be_replaced(now)),
+      .is_cut_off = may_be_outvoted(view) || (has_majority_without_one(view.catalog, view.identity.self) && controller.may_be_replaced(now)),
       .has_leader = static_cast<bool>(view.raft.leader),
       .yields_within_ms =
           timeouts.down_after_ms + 2 * timeouts.heartbeat_ms + Supervisor::kConditionsEach_ms + kMargin_ms};
   view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
     if (node.id == view.identity.self) return;
     if (node.may_return) conditions.absent.push_back(node.id);
-    if (view.catalog.node_count() == 2 && !view.raft.leader && view.outages.is_stopped(node.id))
+    if (node.id == view.partner() && !view.raft.leader && view.outages.is_stopped(node.id))
       conditions.stopped_peer = node.id;
   });
   return conditions;
@@ -95,7 +97,7 @@ void Supervisor::set_conditions(const Conditions& conditions) {
   // A node that returns gets its links back from other ones. These learn of that at once, unless they were cut off a
   // moment before.
   const bool has_returned =
-      !could_run_links && conditions.is_serving && !has_yielded_ && has_majority_without_one(environment_.catalog);
+      !could_run_links && conditions.is_serving && !has_yielded_ && has_majority_without_one(environment_.catalog, self_);
   if (has_returned || std::ranges::any_of(conditions.absent, is_new))
     starts_held_until_ = now + conditions.yields_within_ms;
   conditions_ = conditions;
@@ -158,7 +160,7 @@ void Supervisor::on_plan(Plan plan) {
   // As for a node that returns: the former one may be cut off, and not know of the change.
   const bool is_taken_from_running_node =
       plan.node == self_ && entry.plan.node != self_ && environment_.catalog.node_running(entry.plan.node);
-  if (is_taken_from_running_node && has_majority_without_one(environment_.catalog))
+  if (is_taken_from_running_node && has_majority_without_one(environment_.catalog, self_))
     starts_held_until_ = environment_.now.instant_ms + conditions_.yields_within_ms;
   entry.plan = std::move(plan);
   entry.pass = passes_ + 1;

@@ -1,191 +1,35 @@
 #include "broker/catalog/catalog.hpp"
 
-#include <algorithm>
 #include <utility>
-#include <variant>
-
-#include "broker/catalog/assignment/member_commands.hpp"
-#include "broker/catalog/assignment/move_commands.hpp"
-#include "broker/catalog/assignment/partition_commands.hpp"
-#include "broker/catalog/checks.hpp"
-#include "broker/catalog/nodes.hpp"
-#include "broker/catalog/policies/policy_commands.hpp"
-#include "broker/catalog/topology_commands.hpp"
 
 namespace warren::broker {
-namespace {
 
-// Routes of the default exchange do not count.
-bool affects_routes(const Change& change) {
-  return std::holds_alternative<ExchangeCreated>(change) || std::holds_alternative<ExchangeDeleted>(change) ||
-         std::holds_alternative<BindingCreated>(change) || std::holds_alternative<BindingDeleted>(change) ||
-         std::holds_alternative<OwnerChanged>(change);
-}
-
-// Returns the queue of an OwnerCommand if it has another epoch than the one that the command names.
-const QueueDefinition* find_superseded(const Catalog& catalog, const Command& command) {
-  return std::visit(
-      [&]<class Kind>(const Kind& known) -> const QueueDefinition* {
-        if constexpr (OwnerCommand<Kind>) {
-          const QueueDefinition* queue = catalog.queue(known.decided_in().id);
-          if (queue != nullptr && queue->ref != known.decided_in()) return queue;
-        }
-        return nullptr;
-      },
-      command);
-}
-
-}  // namespace
-
-std::vector<Command> default_definitions(std::string password_hash, const FirstUser& user) {
-  return {AddVhost{user.vhost}, PutUser{{user.name, std::move(password_hash), user.tags}},
-          SetPermission{user.vhost, user.name, user.configure, user.write, user.read}};
-}
-
-Catalog::Catalog() = default;
-Catalog::~Catalog() = default;
-
-Result<CatalogChanges, ClientError> Catalog::apply(const Command& command) {
-  if (const QueueDefinition* queue = find_superseded(*this, command)) {
-    if (!std::holds_alternative<TransferOwner>(command)) return CatalogChanges();
-    return precondition_failed(describe_queue(queue->name, vhost(queue->vhost)->name) + " has a new owner");
-  }
-  alternates_changed_ = false;
-  ApplyResult result = std::visit(
-      [this](const auto& known) -> ApplyResult {
-        CatalogChanges applied;
-        if constexpr (requires { tenants_.execute(known); }) {
-          return tenants_.execute(known);
-        } else if constexpr (requires(NodeCommands commands) { commands.execute(known); }) {
-          if (CheckError error = NodeCommands(*this, applied.changes).execute(known)) return *std::move(error);
-          return applied;
-        } else if constexpr (requires(TopologyCommands commands) { commands.execute(known); }) {
-          if (CheckError error = TopologyCommands(*this, applied.changes).execute(known)) return *std::move(error);
-          return applied;
-        } else if constexpr (requires(PolicyCommands commands) { commands.execute(known); }) {
-          if (CheckError error = PolicyCommands(*this, applied.changes).execute(known)) return *std::move(error);
-          return applied;
-        } else if constexpr (requires(PartitionCommands commands) { commands.execute(known); }) {
-          if (CheckError error = PartitionCommands(*this, applied.changes).execute(known)) return *std::move(error);
-          return applied;
-        } else if constexpr (requires(MemberCommands commands) { commands.execute(known); }) {
-          if (CheckError error = MemberCommands(*this, applied.changes).execute(known)) return *std::move(error);
-          return applied;
-        } else if constexpr (requires(MoveCommands commands) { commands.execute(known); }) {
-          if (CheckError error = MoveCommands(*this, applied.changes).execute(known)) return *std::move(error);
-          return applied;
-        } else {
-          return execute(known);
-        }
-      },
-      command);
-  if (!result || result->changes.empty()) return result;
-  ++counters_.revision.value;
-  if (alternates_changed_ || std::ranges::any_of(result->changes, affects_routes)) routes_revision_ = revision();
-  return result;
-}
-
-std::optional<Command> Catalog::rest_of(const Command& command) const {
-  const auto again_if = [&](bool is_unfinished) { return is_unfinished ? std::optional(command) : std::nullopt; };
-  if (const auto* exchange = std::get_if<DeleteExchange>(&command))
-    return again_if(topology_.exchange(exchange->vhost, exchange->name) != nullptr);
-  if (const auto* queue = std::get_if<DeleteQueue>(&command)) return again_if(topology_.queue(queue->queue) != nullptr);
-  if (const auto* owned = std::get_if<DeleteOwnedQueue>(&command))
-    return again_if(find_superseded(*this, command) == nullptr && TopologyCommands::applies(*this, *owned));
-  if (const auto* queues = std::get_if<DeleteExclusiveQueues>(&command))
-    return again_if(topology_.exclusive_queue(queues->owner) != nullptr);
-  if (const auto* deleted = std::get_if<DeleteVhost>(&command)) return again_if(find_vhost(deleted->name) != nullptr);
-  if (const auto* set = std::get_if<SetPolicy>(&command)) return next_reassignment(find_vhost(set->vhost));
-  if (const auto* clear = std::get_if<ClearPolicy>(&command)) return next_reassignment(find_vhost(clear->vhost));
-  if (const auto* part = std::get_if<ReassignMirrors>(&command)) return next_reassignment(vhost(part->vhost));
-  return again_if(NodeCommands::is_unfinished(*this, command));
-}
-
-void Catalog::reset() {
-  const std::uint64_t instance = instance_ + 1;
-  LocalState local = std::move(local_);
-  *this = Catalog();
-  instance_ = instance;
-  local_ = std::move(local);
-}
-
-const BindingsTo& Catalog::bindings_of(QueueId queue) const {
-  static const BindingsTo kNone;
-  const QueueRecord* found = topology_.queue(queue);
-  return found == nullptr ? kNone : found->incoming;
-}
-
-// ---- nodes ----
-
-const NodeDefinition* Catalog::node(NodeId id) const { return node_record(id); }
-
-const NodeDefinition* Catalog::find_node(std::string_view name) const {
-  const auto found = std::ranges::find_if(nodes_, [&](const auto& held) { return held->name == name; });
-  return found == nodes_.end() ? nullptr : found->get();
-}
-
-bool Catalog::node_running(NodeId id) const {
-  const NodeDefinition* found = node_record(id);
-  return found != nullptr && found->running;
+void Catalog::set_peers(PeerStates peers) {
+  if (peers == peers_) return;
+  peers_ = std::move(peers);
+  invalidate_caches();
 }
 
 bool Catalog::node_reachable(NodeId id) const {
-  return node_running(id) && !std::ranges::binary_search(local_.unreachable, id) &&
-         !std::ranges::binary_search(local_.given_up, id);
+  const PeerState state = peer(id);
+  return node_running(id) && !state.is_missing() && state.may_be_awaited();
 }
 
 bool Catalog::node_available(NodeId id) const {
-  const NodeDefinition* found = node_record(id);
-  return found != nullptr && (found->running || found->may_return) && !std::ranges::binary_search(local_.given_up, id);
-}
-
-bool Catalog::is_ending(const QueueDefinition& queue) const {
-  return !queue.durable && contains(local_.ending, queue.owner);
+  const NodeDefinition* found = node(id);
+  return found != nullptr && (found->running || found->may_return) && peer(id).may_be_awaited();
 }
 
 bool Catalog::is_awaited(const QueueDefinition& queue) const {
-  if (!has_numbered_publishes(queue) || node_record(queue.owner) == nullptr) return false;
+  if (!has_numbered_publishes(queue) || node(queue.owner) == nullptr) return false;
   const bool is_replicated = queue.has_members() || !queue.mirrors.empty() || has_mirror_policy(queue.ref.id);
-  return is_replicated && !std::ranges::binary_search(local_.overdue, queue.owner);
+  return is_replicated && !peer(queue.owner).is_overdue;
 }
 
 void Catalog::set_standing(const Standing& standing) {
   // A new situation means that a node has come or gone, so a cached route may lead to a queue that is about to end.
-  if (standing.current_until < local_.standing.current_until || standing.reported != local_.standing.reported)
-    ++instance_;
-  local_.standing = standing;
-}
-
-void Catalog::set_overdue(std::vector<NodeId> nodes) {
-  if (nodes == local_.overdue) return;
-  local_.overdue = std::move(nodes);
-  ++instance_;
-}
-
-void Catalog::set_given_up(std::vector<NodeId> nodes) {
-  if (nodes == local_.given_up) return;
-  local_.given_up = std::move(nodes);
-  ++instance_;
-}
-
-void Catalog::set_unreachable(std::vector<NodeId> nodes) {
-  if (nodes == local_.unreachable) return;
-  local_.unreachable = std::move(nodes);
-  ++instance_;
-}
-
-NodeDefinition* Catalog::node_record(NodeId id) const {
-  const auto found = std::ranges::lower_bound(nodes_, id, {}, [](const auto& held) { return held->id; });
-  return found == nodes_.end() || (*found)->id != id ? nullptr : found->get();
-}
-
-const Exchange* subscribed_event_exchange(const Catalog& catalog) {
-  const VhostDefinition* vhost = catalog.find_vhost(kEventVhost);
-  const Exchange* exchange = vhost == nullptr ? nullptr : catalog.find_exchange(vhost->id, kEventExchange);
-  return exchange == nullptr || exchange->outgoing_count == 0 ? nullptr : exchange;
+  if (standing.current_until < standing_.current_until || standing.reported != standing_.reported) invalidate_caches();
+  standing_ = standing;
 }
 
 }  // namespace warren::broker
-
-template struct warren::OutOfLine<warren::broker::ChangeVariant>;
-template struct warren::OutOfLine<warren::broker::CommandVariant>;

@@ -1,309 +1,40 @@
-// The catalog: replicated metadata of the cluster. Every shard has its own copy.
+// The catalog as a shard sees it: the replicated metadata of the cluster, and what this node knows about itself and
+// its peers. Every shard has its own copy.
 #pragma once
 
-#include <cstdint>
-#include <memory>
-#include <optional>
-#include <set>
-#include <string>
-#include <string_view>
-#include <utility>
-#include <vector>
-
-#include "base/ids.hpp"
-#include "base/result.hpp"
-#include "broker/catalog/assignment/assignment.hpp"
-#include "broker/catalog/records.hpp"
+#include "broker/catalog/peer_state.hpp"
+#include "broker/catalog/replicated_catalog.hpp"
 #include "broker/catalog/situation.hpp"
-#include "broker/catalog/tenants.hpp"
-#include "broker/catalog/topology.hpp"
-#include "broker/client_error.hpp"
-#include "broker/definitions/commands.hpp"
 
 namespace warren::broker {
 
-// Commands change the catalog only through apply(). The same commands in the same order produce the same catalog on
-// every node and shard, identities included. Pointers from lookups are valid until the next apply(); pointers to
-// exchanges, queues and bindings until the object is deleted. Only lookups of policies allocate.
-class Catalog {
+// No command changes the local knowledge that this class adds, no snapshot contains it, and reset() keeps it.
+class Catalog : public ReplicatedCatalog {
  public:
-  Catalog();
-  ~Catalog();
-  Catalog(const Catalog&) = delete;
-  Catalog& operator=(const Catalog&) = delete;
+  // Invalidates cached routes if anything has changed.
+  void set_peers(PeerStates peers);
+  const PeerStates& peers() const { return peers_; }
+  PeerState peer(NodeId id) const { return state_of(peers_, id); }
 
-  // Checks and executes a command. An error changes nothing. The session has already checked what depends on the
-  // connection: permissions, exclusive owners, equivalence of queues.
-  Result<CatalogChanges, ClientError> apply(const Command& command);
-
-  // Returns the command that continues one of which apply() has just done only a part; none: it is complete. The caller
-  // proposes it. Removals of many objects and changes of the mirrors of many queues have parts (decision 55).
-  std::optional<Command> rest_of(const Command& command) const;
-  // Returns the next part of VhostDefinition::reassign_from; none: there is none, or no such vhost.
-  std::optional<Command> next_reassignment(const VhostDefinition* vhost) const;
-
-  // Fills this catalog from stored definitions; equal definitions make equal catalogs. It rejects nothing: it skips
-  // definitions that refer to missing objects, keeps arguments that are no longer valid without effect, and creates
-  // missing predeclared exchanges. Each such case adds a message to `warnings`, which stays bounded. Returns the
-  // changes that must be stored again: the created exchanges, and permissions of users that do not exist, which a later
-  // user of that name must not get. Requires: an empty catalog.
-  CatalogChanges restore(Definitions definitions, std::vector<std::string>& warnings);
-
-  // Empties the catalog. Invalidates all pointers from lookups and all cached routes, even if a later revision has the
-  // same number.
-  void reset();
-
-  // The last identities assigned.
-  const CatalogCounters& counters() const { return counters_; }
-
-  struct NewGeneration {
-    NodeId founder;
-    std::uint64_t id = 0;         // unique id of the generation
-    Epoch unreported_epoch = {};  // highest epoch that the founder has from another generation and has not reported yet
-    std::vector<NodeId> excluded_nodes = {};  // nodes that are not part of the generation
-    bool is_by_operator = false;              // queues with members do not wait for a majority of the nodes
-    bool makes_disc_node = true;              // a founder that is a ram node stores the definitions from now on
-  };
-  // Starts a new generation after a forced recovery: this node continues with a log of its own, and other nodes may do
-  // the same. From now on this node assigns epochs and queue ids that no other generation assigns, because messages on
-  // disk are identified by them. Mirrored queues get new epochs, which separate the messages accepted from now on from
-  // those that all nodes know. Nodes outside the generation are marked down at once: such a node may discard its data
-  // for another generation, and this one would not learn of it.
-  CatalogChanges start_generation(const NewGeneration& generation);
-  // Highest epoch of all queues.
-  Epoch highest_epoch() const;
-  // Highest epoch of all queues and of all epochs reported from other generations. New epochs are above it.
-  Epoch last_epoch() const;
-
-  // Grows by one with every command that changes something.
-  Revision revision() const { return counters_.revision; }
-  // Versions for caches: of the whole catalog, and of the last change that may have changed a route. Routes of the
-  // default exchange do not count.
-  CatalogVersion version() const { return {instance_, revision()}; }
-  CatalogVersion routes_version() const { return {instance_, routes_revision_}; }
-
-  // The highest level that all members have announced at one time (base/features.hpp). Zero before the first member.
-  FeatureLevel feature_level() const { return counters_.feature_level; }
-
-  const std::string& cluster_name() const { return cluster_name_; }
-  const RebalanceDefinition& rebalance() const { return rebalance_; }
-
-  const NodeDefinition* node(NodeId id) const;
-  const NodeDefinition* find_node(std::string_view name) const;
-  // Returns false for an unknown node.
-  bool node_running(NodeId id) const;
-  // Returns whether the node can respond to requests: it runs according to the catalog, and this node has recently
-  // received messages from it. The second condition is local state, which no command changes and no snapshot contains.
-  // Commands must not depend on it.
+  // Whether the node can respond to requests: it is running, and this node has recently received messages from it.
   bool node_reachable(NodeId id) const;
-  // Sets the nodes from which this node receives no messages, in order of identity. Invalidates cached routes.
-  void set_unreachable(std::vector<NodeId> nodes);
-  const std::vector<NodeId>& unreachable() const { return local_.unreachable; }
-  // Returns whether clients may use the node: it is reachable, or may be so again, and they wait for it. A batch for
-  // such a node is late, but not lost (decision 33). This depends on local state, like node_reachable().
+  // Whether clients may use the node: it is reachable, or may be so again, and they wait for it. A batch for such a
+  // node is late, but not lost (decision 33).
   bool node_available(NodeId id) const;
-  // Sets the nodes for which this node waits no longer, in order of identity. Invalidates cached routes.
-  void set_given_up(std::vector<NodeId> nodes);
-  const std::vector<NodeId>& given_up() const { return local_.given_up; }
-  // Sets the nodes whose processes have just seemed to end. A node is on this list for a few seconds at most.
-  void set_ending(std::vector<NodeId> nodes) { local_.ending = std::move(nodes); }
-  const std::vector<NodeId>& ending() const { return local_.ending; }
-  // Returns whether the queue is about to be deleted with the process of its owner, unless that turns out to run.
-  bool is_ending(const QueueDefinition& queue) const;
-  // Sets the nodes that have been absent for the wait limit, in order of identity. Invalidates cached routes.
-  void set_overdue(std::vector<NodeId> nodes);
-  const std::vector<NodeId>& overdue() const { return local_.overdue; }
-  // Returns whether a publisher's shard numbers its publishes to this queue, and sends them again after a failover or a
-  // restart of the owner. Such a queue gets a new epoch when its owner restarts. Once true, it stays so for as long as
-  // the cluster has several nodes.
-  bool has_numbered_publishes(const QueueDefinition& queue) const {
-    return queue.mirrors_version != 0 ||
-           (queue.has_members() && node_count() > 1 && feature_level() >= kSoleMemberWaits.level);
-  }
-  // Returns whether clients wait for this queue even if its owner is not available: the queue is replicated, so it will
-  // serve again when the owner or a majority returns, and the owner is not overdue.
+  // Whether the queue is about to be deleted with the process of its owner, unless that turns out to run.
+  bool is_ending(const QueueDefinition& queue) const { return !queue.durable && peer(queue.owner).is_ending; }
+  // Whether clients wait for this queue even if its owner is not available: the queue is replicated, so it will serve
+  // again when the owner or a majority returns, and the owner is not overdue.
   bool is_awaited(const QueueDefinition& queue) const;
-  // What this node may do at present. Local state, like node_reachable(). Invalidates cached routes if the definitions
-  // stop being current earlier than announced.
+
+  // What this node may do at present. Invalidates cached routes if the definitions stop being current earlier than
+  // announced.
   void set_standing(const Standing& standing);
-  const Standing& standing() const { return local_.standing; }
-  std::size_t node_count() const { return nodes_.size(); }
-
-  const VhostDefinition* find_vhost(std::string_view name) const { return definition_of(tenants_.vhost(name)); }
-  const VhostDefinition* vhost(VhostId id) const { return definition_of(tenants_.vhost(id)); }
-  const UserDefinition* find_user(std::string_view name) const { return tenants_.user(name); }
-  // All lookups of users, vhosts and permissions.
-  const Tenants& tenants() const { return tenants_; }
-  const PermissionDefinition* find_permission(VhostId vhost, std::string_view user) const {
-    return tenants_.permission(vhost, user);
-  }
-  const PolicyDefinition* find_policy(VhostId vhost, PolicyKind kind, std::string_view name) const;
-  // The runtime parameters of a vhost; without a vhost, the global ones. Empty for an unknown vhost.
-  const Parameters& parameters(VhostId vhost) const { return tenants_.parameters(vhost); }
-  // Return the effective policy of an object, or of a queue that is not declared yet; null: none. The first call after
-  // a change of the vhost's policies searches them, which counts against the work budgets of the thread.
-  PolicyList::EffectivePolicyPtr policy_of(QueueId queue) const;
-  const EffectivePolicy* policy_of(const QueueRecord& queue) const;
-  PolicyList::EffectivePolicyPtr policy_of(const Exchange& exchange) const;
-  PolicyList::EffectivePolicyPtr policy_for_queue(const QueueDefinition& wanted) const;
-  // Returns the name of the alternate exchange; null: none. An argument of the exchange overrides the policy.
-  const std::string* alternate_of(const Exchange& exchange) const;
-  // Returns whether the policy wants mirrors for the queue, even if no node is available for one.
-  bool has_mirror_policy(QueueId queue) const;
-  bool has_mirror_policy(const QueueRecord& queue) const;
-  // Returns the in-sync mirror to which the owner must transfer the queue, because the policy names other nodes, the
-  // queue moves or the owner leaves the members. None: the owner keeps it.
-  NodeId preferred_owner(QueueId queue) const;
-  const Exchange* find_exchange(VhostId vhost, std::string_view name) const { return topology_.exchange(vhost, name); }
-  const Exchange* exchange(ExchangeId id) const { return topology_.exchange(id); }
-  const QueueDefinition* find_queue(VhostId vhost, std::string_view name) const {
-    return definition_of(topology_.queue(vhost, name));
-  }
-  // The hidden queue of the exchange with this name; null unless that is a delayed exchange.
-  const QueueDefinition* find_delayed_queue(VhostId vhost, std::string_view name) const {
-    const Exchange* holder = find_exchange(vhost, name);
-    return holder == nullptr ? nullptr : definition_of(holder->delayed_queue);
-  }
-  const QueueDefinition* queue(QueueId id) const { return definition_of(topology_.queue(id)); }
-
-  // The ids of their first partitions.
-  const std::set<QueueId>& partitioned_queues() const { return topology_.partitioned_queues(); }
-
-  // Return bindings in order of creation, or an empty list for an unknown queue. Exchange has its own lists.
-  const BindingsTo& bindings_of(QueueId queue) const;
-  // Returns the binding with these fields, or null.
-  const Binding* find_binding(const Bind& bind) const { return topology_.binding(bind); }
-
-  // A partitioned queue counts once.
-  std::size_t vhost_count() const { return tenants_.vhost_count(); }
-  std::size_t queue_count() const { return topology_.queue_count(); }
-  std::size_t queue_count(VhostId vhost) const { return topology_.queue_count(vhost); }
-  // The count for the vhost's limit: each partition and each delayed exchange costs as much as a queue.
-  std::size_t limited_queue_count(VhostId vhost) const { return topology_.record_count(vhost); }
-  // The memory of the vhost's exchanges, queues and bindings in this copy of the catalog, about.
-  std::size_t topology_bytes(VhostId vhost) const { return topology_.footprint_bytes(vhost); }
-  // Queues and partitions that the node owns.
-  std::size_t queues_of(NodeId node) const { return topology_.queue_count(node); }
-  // Queues whose owner is no member any more.
-  std::size_t queues_without_node() const {
-    std::size_t count = topology_.record_count();
-    for_each_node([&](const NodeDefinition& node) { count -= queues_of(node.id); });
-    return count;
-  }
-  std::size_t exchange_count() const { return topology_.exchange_count(); }
-  std::size_t binding_count() const { return topology_.binding_count(); }
-
-  // Each function calls visit(definition): nodes by identity; vhosts, users and permissions by name; queues and
-  // exchanges in unspecified order. `visit` must not change the catalog.
-  template <class Visit>
-  void for_each_node(Visit&& visit) const {
-    for (const auto& node : nodes_) visit(std::as_const(*node));
-  }
-  template <class Visit>
-  void for_each_vhost(Visit&& visit) const {
-    tenants_.for_each_vhost([&](const VhostRecord& vhost) { visit(vhost.definition); });
-  }
-  template <class Visit>
-  void for_each_user(Visit&& visit) const {
-    tenants_.for_each_user(visit);
-  }
-  template <class Visit>
-  void for_each_permission(VhostId vhost, Visit&& visit) const {
-    if (const VhostRecord* found = tenants_.vhost(vhost))
-      for (const auto& [user, permission] : found->permissions) visit(permission);
-  }
-  // By user, then by exchange.
-  template <class Visit>
-  void for_each_topic_permission(VhostId vhost, Visit&& visit) const {
-    if (const VhostRecord* found = tenants_.vhost(vhost))
-      for (const auto& [user, by_exchange] : found->topic_permissions)
-        for (const auto& [exchange, permission] : by_exchange) visit(permission);
-  }
-  // User policies first, each kind by name.
-  template <class Visit>
-  void for_each_policy(VhostId vhost, Visit&& visit) const {
-    if (const VhostRecord* found = tenants_.vhost(vhost)) found->policies.for_each(visit);
-  }
-  // Calls visit(const Exchange&).
-  template <class Visit>
-  void for_each_exchange(VhostId vhost, Visit&& visit) const {
-    topology_.for_each_exchange(vhost, [&](const Exchange& exchange) { visit(exchange); });
-  }
-  template <class Visit>
-  void for_each_queue(VhostId vhost, Visit&& visit) const {
-    topology_.for_each_queue(vhost, [&](const QueueRecord& queue) { visit(queue.definition); });
-  }
-  // Visits hidden partitions and the queues of delayed exchanges too.
-  template <class Visit>
-  void for_each_queue_and_partition(VhostId vhost, Visit&& visit) const {
-    for_each_queue(vhost, visit);
-    topology_.for_each_hidden_partition(vhost, [&](const QueueRecord& queue) { visit(queue.definition); });
-  }
-  // Calls visit(const Binding&), grouped by source.
-  template <class Visit>
-  void for_each_binding(VhostId vhost, Visit&& visit) const {
-    for_each_exchange(vhost, [&](const Exchange& exchange) {
-      for (const Binding& binding : exchange.outgoing) visit(binding);
-    });
-  }
+  const Standing& standing() const { return standing_; }
 
  private:
-  using ApplyResult = Result<CatalogChanges, ClientError>;
-  using Changes = std::vector<Change>;
-
-  class Restorer;
-  class Assigner;           // assignment/assigner.hpp
-  class PolicyCommands;     // policies/policy_commands.hpp
-  class PartitionCommands;  // assignment/partition_commands.hpp
-  class MemberCommands;     // assignment/member_commands.hpp
-  class MoveCommands;       // assignment/move_commands.hpp
-  class DelayedCommands;    // broker/catalog/delayed_commands.hpp
-  class NodeCommands;       // nodes.hpp
-  class TopologyCommands;   // topology_commands.hpp
-
-  // Only for reset(): records point to each other, and moving keeps their addresses.
-  Catalog& operator=(Catalog&&) = default;
-
-  template <class Record>
-  static auto definition_of(const Record* record) -> decltype(&record->definition) {
-    return record == nullptr ? nullptr : &record->definition;
-  }
-  NodeDefinition* node_record(NodeId id) const;
-
-  // Requires: the vhost exists.
-  PolicyList& policies_of(VhostId vhost) const;
-
-  // Commands about owners and mirrors.
-  ApplyResult execute(const SetInSync& command);
-  ApplyResult execute(const SetRetained& command);
-  ApplyResult execute(const TransferOwner& command);
-  ApplyResult execute(const SyncMirrors& command);
-
-  std::uint64_t instance_ = 0;
-  CatalogCounters counters_;
-  Revision routes_revision_;
-  bool alternates_changed_ = false;  // the current command may have changed alternate exchanges
-  std::string cluster_name_;
-  RebalanceDefinition rebalance_;
-  std::vector<std::unique_ptr<NodeDefinition>> nodes_;  // by identity
-  // What this node knows about itself and its peers. No command changes it, and reset() keeps it.
-  struct LocalState {
-    std::vector<NodeId> unreachable;
-    std::vector<NodeId> given_up;
-    std::vector<NodeId> ending;
-    std::vector<NodeId> overdue;
-    Standing standing;
-  };
-  LocalState local_;
-  Tenants tenants_;
-  Topology topology_;
+  PeerStates peers_;
+  Standing standing_;
 };
-
-// The definitions of a new cluster: a vhost and a user with permissions in it. Requires: valid regular expressions. The
-// password is given as a hash.
-std::vector<Command> default_definitions(std::string password_hash, const FirstUser& user = {});
-
-// Returns the exchange for events, or null if it has no binding.
-const Exchange* subscribed_event_exchange(const Catalog& catalog);
 
 }  // namespace warren::broker

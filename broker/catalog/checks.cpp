@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "broker/catalog/catalog.hpp"
+#include "broker/catalog/replicated_catalog.hpp"
 #include "broker/exchange/types.hpp"
 #include "broker/exchange/types/delayed_exchange.hpp"
 #include "broker/queue/deduplication_arguments.hpp"
@@ -35,7 +35,7 @@ std::string quoted(std::string_view text) { return std::string("'").append(text)
 
 ClientError access_refused(std::string text) { return {ReplyCode::access_refused, std::move(text)}; }
 
-std::string_view vhost_name(const Catalog& catalog, VhostId id) {
+std::string_view vhost_name(const ReplicatedCatalog& catalog, VhostId id) {
   const VhostDefinition* vhost = catalog.vhost(id);
   return vhost == nullptr ? std::string_view() : vhost->name;
 }
@@ -160,13 +160,13 @@ CheckError check_exchange_unused(const Exchange& exchange, std::string_view vhos
   return precondition_failed(describe_exchange(exchange.definition.name, vhost) + " in use");
 }
 
-std::size_t queue_room(const Catalog& catalog, VhostId id) {
+std::size_t queue_room(const ReplicatedCatalog& catalog, VhostId id) {
   const VhostDefinition* vhost = catalog.vhost(id);
   if (vhost == nullptr || !vhost->limits.queues) return SIZE_MAX;
   return *vhost->limits.queues - std::min<std::size_t>(*vhost->limits.queues, catalog.limited_queue_count(id));
 }
 
-CheckError check_queue_room(const Catalog& catalog, VhostId id, std::size_t count, const std::string& action) {
+CheckError check_queue_room(const ReplicatedCatalog& catalog, VhostId id, std::size_t count, const std::string& action) {
   if (count <= queue_room(catalog, id)) return {};
   const VhostDefinition& vhost = *catalog.vhost(id);
   return precondition_failed("cannot " + action + ": queue limit in vhost " + quoted(vhost.name) + " (" +
@@ -174,7 +174,7 @@ CheckError check_queue_room(const Catalog& catalog, VhostId id, std::size_t coun
                              (count > 1 ? "; each partition counts as a queue" : ""));
 }
 
-CheckError check_queue_limit(const Catalog& catalog, const QueueDefinition& wanted) {
+CheckError check_queue_limit(const ReplicatedCatalog& catalog, const QueueDefinition& wanted) {
   if (queue_room(catalog, wanted.vhost) >= kPartitionsMax) return {};
   std::size_t count = wanted.partitioning->count;
   if (count == 0) count = partition_count(wanted.arguments.find(kPartitionsArgument));
@@ -182,7 +182,7 @@ CheckError check_queue_limit(const Catalog& catalog, const QueueDefinition& want
                           "declare queue " + quoted(wanted.name));
 }
 
-CheckError check_queue_owner(const Catalog& catalog, const QueueDefinition& wanted) {
+CheckError check_queue_owner(const ReplicatedCatalog& catalog, const QueueDefinition& wanted) {
   if (catalog.node_count() == 0) return {};
   const bool is_valid = catalog.node(wanted.owner) != nullptr &&
                         (wanted.durable || catalog.node_running(wanted.owner)) &&
@@ -198,7 +198,7 @@ CheckError check_binding_names(const Bind& bind) {
   return check_not_default_exchange(bind.source);
 }
 
-CheckError check_binding_endpoints(const Catalog& catalog, const Bind& bind) {
+CheckError check_binding_endpoints(const ReplicatedCatalog& catalog, const Bind& bind) {
   if (catalog.find_exchange(bind.vhost, bind.source) == nullptr)
     return exchange_not_found(bind.source, vhost_name(catalog, bind.vhost));
   if (bind.kind == DestinationKind::exchange) {
@@ -210,20 +210,20 @@ CheckError check_binding_endpoints(const Catalog& catalog, const Bind& bind) {
   return {};
 }
 
-CheckError check_binding_arguments(const Catalog& catalog, const Bind& bind) {
+CheckError check_binding_arguments(const ReplicatedCatalog& catalog, const Bind& bind) {
   const ExchangeTypeInfo& type = *catalog.find_exchange(bind.vhost, bind.source)->type_info;
   std::optional<std::string> text = type.check_binding(bind.routing_key, bind.arguments, bind.kind);
   if (!text) return {};
   return precondition_failed(*std::move(text));
 }
 
-CheckError check_bind(const Catalog& catalog, const Bind& bind) {
+CheckError check_bind(const ReplicatedCatalog& catalog, const Bind& bind) {
   if (CheckError error = check_binding_names(bind)) return error;
   if (CheckError error = check_binding_endpoints(catalog, bind)) return error;
   return check_binding_arguments(catalog, bind);
 }
 
-CheckError check_feature(const Catalog& catalog, const Feature& feature) {
+CheckError check_feature(const ReplicatedCatalog& catalog, const Feature& feature) {
   if (catalog.feature_level() >= feature.level) return {};
   std::string outdated;
   catalog.for_each_node([&](const NodeDefinition& node) {

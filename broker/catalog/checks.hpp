@@ -13,7 +13,7 @@
 
 namespace warren::broker {
 
-class Catalog;
+class ReplicatedCatalog;
 
 using CheckError = std::optional<ClientError>;
 
@@ -73,32 +73,32 @@ CheckError check_vhost_metadata(const VhostMetadata& wanted);
 
 // ---- queue limit ----
 
-// The queues that the vhost's limit still allows; see Catalog::limited_queue_count().
-std::size_t queue_room(const Catalog& catalog, VhostId vhost);
+// The queues that the vhost's limit still allows; see ReplicatedCatalog::limited_queue_count().
+std::size_t queue_room(const ReplicatedCatalog& catalog, VhostId vhost);
 // The vhost has room for this many more. `action`: for the error text, after "cannot".
-CheckError check_queue_room(const Catalog& catalog, VhostId vhost, std::size_t count, const std::string& action);
+CheckError check_queue_room(const ReplicatedCatalog& catalog, VhostId vhost, std::size_t count, const std::string& action);
 // The vhost has room for the queue, with the partitions that its declaration asks for.
-CheckError check_queue_limit(const Catalog& catalog, const QueueDefinition& wanted);
+CheckError check_queue_limit(const ReplicatedCatalog& catalog, const QueueDefinition& wanted);
 
 // ---- queue owner ----
 
 // The owner is a member of the cluster. For a transient queue the owner must run, and for an exclusive queue the node
 // of its session: the queue is deleted when that process ends. Not checked while the catalog has no nodes.
-CheckError check_queue_owner(const Catalog& catalog, const QueueDefinition& wanted);
+CheckError check_queue_owner(const ReplicatedCatalog& catalog, const QueueDefinition& wanted);
 
 // ---- bind and unbind ----
 
 // Neither end is the default exchange. The only check for an unbind.
 CheckError check_binding_names(const Bind& bind);
 // Both ends exist. A missing source is reported first.
-CheckError check_binding_endpoints(const Catalog& catalog, const Bind& bind);
+CheckError check_binding_endpoints(const ReplicatedCatalog& catalog, const Bind& bind);
 // The source's type accepts routing key, arguments and kind of destination. Requires: the source exists.
-CheckError check_binding_arguments(const Catalog& catalog, const Bind& bind);
+CheckError check_binding_arguments(const ReplicatedCatalog& catalog, const Bind& bind);
 // The three checks above, in this order.
-CheckError check_bind(const Catalog& catalog, const Bind& bind);
+CheckError check_bind(const ReplicatedCatalog& catalog, const Bind& bind);
 
 // Fails until the catalog has committed the feature's level, and names the members that must be upgraded. Call it
 // before anything is proposed, sent or stored that a member of a lower level would misread.
-CheckError check_feature(const Catalog& catalog, const Feature& feature);
+CheckError check_feature(const ReplicatedCatalog& catalog, const Feature& feature);
 
 }  // namespace warren::broker

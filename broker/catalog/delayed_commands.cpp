@@ -10,7 +10,7 @@
 
 namespace warren::broker {
 
-void Catalog::DelayedCommands::add_queue(const ExchangeDefinition& exchange) {
+void ReplicatedCatalog::DelayedCommands::add_queue(const ExchangeDefinition& exchange) {
   QueueDefinition queue;
   queue.ref = {QueueId(++catalog_.counters_.queue.value), kFirstEpoch};
   queue.vhost = exchange.vhost;
@@ -25,7 +25,7 @@ void Catalog::DelayedCommands::add_queue(const ExchangeDefinition& exchange) {
   catalog_.topology_.insert(std::move(queue));
 }
 
-void Catalog::DelayedCommands::replace_lost(NodeId node) {
+void ReplicatedCatalog::DelayedCommands::replace_lost(NodeId node) {
   for (QueueRecord* queue : queues()) {
     const NodeId owner = queue->definition.owner == node ? choose_owner() : NodeId();
     if (!owner) continue;
@@ -36,7 +36,7 @@ void Catalog::DelayedCommands::replace_lost(NodeId node) {
   }
 }
 
-NodeId Catalog::DelayedCommands::choose_owner() const {
+NodeId ReplicatedCatalog::DelayedCommands::choose_owner() const {
   const auto best = std::ranges::min_element(catalog_.nodes_, {}, [this](const auto& node) {
     return std::tuple(node->kind == NodeKind::witness, !node->running, is_going_away(*node),
                       catalog_.queues_of(node->id));
@@ -44,7 +44,7 @@ NodeId Catalog::DelayedCommands::choose_owner() const {
   return best == catalog_.nodes_.end() || (*best)->kind == NodeKind::witness ? NodeId() : (*best)->id;
 }
 
-std::vector<QueueRecord*> Catalog::DelayedCommands::queues() const {
+std::vector<QueueRecord*> ReplicatedCatalog::DelayedCommands::queues() const {
   const Topology& topology = catalog_.topology_;
   const std::size_t hidden = topology.record_count() - topology.queue_count();
   if (hidden == 0) return {};

@@ -4,14 +4,14 @@
 
 #include <vector>
 
-#include "broker/catalog/catalog.hpp"
+#include "broker/catalog/replicated_catalog.hpp"
 
 namespace warren::broker {
 
 // Lives for one command.
-class Catalog::DelayedCommands {
+class ReplicatedCatalog::DelayedCommands {
  public:
-  DelayedCommands(Catalog& catalog, Changes& changes) : catalog_(catalog), changes_(changes) {}
+  DelayedCommands(ReplicatedCatalog& catalog, Changes& changes) : catalog_(catalog), changes_(changes) {}
 
   // Creates the queue of a new exchange. It is durable even if the exchange is not.
   void add_queue(const ExchangeDefinition& exchange);
@@ -23,7 +23,7 @@ class Catalog::DelayedCommands {
   NodeId choose_owner() const;
   std::vector<QueueRecord*> queues() const;
 
-  Catalog& catalog_;
+  ReplicatedCatalog& catalog_;
   Changes& changes_;
 };
 

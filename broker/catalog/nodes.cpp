@@ -27,7 +27,7 @@ CheckError check_name(std::string_view subject, std::string_view name) {
                              std::to_string(limits::kShortStringBytesMax) + " bytes");
 }
 
-CheckError check_new_node(const Catalog& catalog, const AddNode& wanted) {
+CheckError check_new_node(const ReplicatedCatalog& catalog, const AddNode& wanted) {
   if (wanted.name.empty() || wanted.kind == NodeKind::none)
     return precondition_failed("a node needs a name and a type");
   if (CheckError error = check_name("node name", wanted.name)) return error;
@@ -36,7 +36,7 @@ CheckError check_new_node(const Catalog& catalog, const AddNode& wanted) {
   return precondition_failed("a cluster can have at most " + std::to_string(limits::kNodesMax) + " nodes");
 }
 
-CheckError check_level(const Catalog& catalog, std::string_view node, FeatureLevel level) {
+CheckError check_level(const ReplicatedCatalog& catalog, std::string_view node, FeatureLevel level) {
   if (level >= catalog.feature_level()) return {};
   return precondition_failed(outdated_node_text("node '" + std::string(node) + "'", level, catalog.feature_level()));
 }
@@ -71,7 +71,7 @@ Topology::QueueFilter ending_with_process(NodeId node) {
 
 }  // namespace
 
-CheckError Catalog::NodeCommands::execute(const AddNode& command) {
+CheckError ReplicatedCatalog::NodeCommands::execute(const AddNode& command) {
   if (CheckError error = check_level(catalog_, command.name, command.feature_level)) return error;
   const auto known =
       std::ranges::find(catalog_.nodes_, command.name, [](const auto& held) { return std::string_view(held->name); });
@@ -110,7 +110,7 @@ CheckError Catalog::NodeCommands::execute(const AddNode& command) {
   return {};
 }
 
-CheckError Catalog::NodeCommands::execute(const NodeUp& command) {
+CheckError ReplicatedCatalog::NodeCommands::execute(const NodeUp& command) {
   NodeDefinition* node = catalog_.node_record(command.node);
   if (node == nullptr) return unknown_node(command.node);
   if (CheckError error = check_name("node's host name", command.host)) return error;
@@ -153,7 +153,7 @@ CheckError Catalog::NodeCommands::execute(const NodeUp& command) {
   return {};
 }
 
-void Catalog::NodeCommands::restart_process(NodeDefinition& node, bool unnoticed) {
+void ReplicatedCatalog::NodeCommands::restart_process(NodeDefinition& node, bool unnoticed) {
   if (unnoticed) {
     node.running = false;
     leave_all_queues(node, NodeExit::failure);
@@ -164,14 +164,14 @@ void Catalog::NodeCommands::restart_process(NodeDefinition& node, bool unnoticed
   Assigner(catalog_, changes_).bump_epochs(node.id);
 }
 
-CheckError Catalog::NodeCommands::execute(const NodeDown& command) {
+CheckError ReplicatedCatalog::NodeCommands::execute(const NodeDown& command) {
   NodeDefinition* node = catalog_.node_record(command.node);
   const bool runs = node != nullptr && node->incarnation == command.incarnation && node->running;
   if (!runs || !leave_some_queues(*node, exit_of(command))) mark_down(command);
   return {};
 }
 
-bool Catalog::NodeCommands::leave_some_queues(NodeDefinition& node, NodeExit reason) {
+bool ReplicatedCatalog::NodeCommands::leave_some_queues(NodeDefinition& node, NodeExit reason) {
   const NodeExit before = node.leaving;
   if (before == NodeExit::none) node.leaving = reason;
   if (!Assigner(catalog_, changes_).remove_node_from_some(node.id, node.leaving)) {
@@ -182,12 +182,12 @@ bool Catalog::NodeCommands::leave_some_queues(NodeDefinition& node, NodeExit rea
   return true;
 }
 
-void Catalog::NodeCommands::leave_all_queues(NodeDefinition& node, NodeExit reason) {
+void ReplicatedCatalog::NodeCommands::leave_all_queues(NodeDefinition& node, NodeExit reason) {
   const NodeExit first = std::exchange(node.leaving, NodeExit::none);
   Assigner(catalog_, changes_).remove_node(node.id, first == NodeExit::none ? reason : first);
 }
 
-void Catalog::NodeCommands::mark_down(const NodeDown& command) {
+void ReplicatedCatalog::NodeCommands::mark_down(const NodeDown& command) {
   NodeDefinition* node = catalog_.node_record(command.node);
   if (node == nullptr || node->incarnation != command.incarnation) return;
   const bool ends = !command.may_return && (node->running || node->may_return);
@@ -210,7 +210,7 @@ void Catalog::NodeCommands::mark_down(const NodeDown& command) {
   remove_process_state(node->id);
 }
 
-CheckError Catalog::NodeCommands::execute(const RemoveNode& command) {
+CheckError ReplicatedCatalog::NodeCommands::execute(const RemoveNode& command) {
   const NodeDefinition* node = catalog_.node_record(command.node);
   if (node == nullptr) return {};
   if (CheckError error = check_process(*node, command.incarnation)) return error;
@@ -243,7 +243,7 @@ CheckError Catalog::NodeCommands::execute(const RemoveNode& command) {
   return {};
 }
 
-CheckError Catalog::NodeCommands::execute(const SetDraining& command) {
+CheckError ReplicatedCatalog::NodeCommands::execute(const SetDraining& command) {
   NodeDefinition* node = catalog_.node_record(command.node);
   if (node == nullptr) return unknown_node(command.node);
   if (CheckError error = check_process(*node, command.incarnation)) return error;
@@ -259,7 +259,7 @@ CheckError Catalog::NodeCommands::execute(const SetDraining& command) {
   return {};
 }
 
-CheckError Catalog::NodeCommands::execute(const SetDecommissioning& command) {
+CheckError ReplicatedCatalog::NodeCommands::execute(const SetDecommissioning& command) {
   NodeDefinition* node = catalog_.node_record(command.node);
   if (node == nullptr) return unknown_node(command.node);
   if (node->decommissioning == command.on) return {};
@@ -276,7 +276,7 @@ CheckError Catalog::NodeCommands::execute(const SetDecommissioning& command) {
 }
 
 // The planner has seen all this, but the catalog may have changed before its proposal is applied.
-CheckError Catalog::NodeCommands::check_decommissioned(const NodeDefinition& node) const {
+CheckError ReplicatedCatalog::NodeCommands::check_decommissioned(const NodeDefinition& node) const {
   if (!node.decommissioning) return precondition_failed("the decommission of node '" + node.name + "' was cancelled");
   const auto needs_it = [&](const QueueRecord& queue) { return needs_node(catalog_, queue.definition, node.id); };
   if (!catalog_.topology_.oldest_queues(1, needs_it).empty())
@@ -284,7 +284,7 @@ CheckError Catalog::NodeCommands::check_decommissioned(const NodeDefinition& nod
   return check_dispensable(catalog_, node);
 }
 
-CheckError Catalog::NodeCommands::execute(const SetNodeHealth& command) {
+CheckError ReplicatedCatalog::NodeCommands::execute(const SetNodeHealth& command) {
   NodeDefinition* node = catalog_.node_record(command.node);
   if (node == nullptr || !node->running || node->incarnation != command.incarnation) return {};
   if (std::exchange(node->health, command.health) != command.health) changes_.push_back(NodeHealthChanged{node->id});
@@ -292,7 +292,7 @@ CheckError Catalog::NodeCommands::execute(const SetNodeHealth& command) {
   return {};
 }
 
-CheckError Catalog::NodeCommands::execute(const SetClusterName& command) {
+CheckError ReplicatedCatalog::NodeCommands::execute(const SetClusterName& command) {
   if (CheckError error = check_name("cluster name", command.name)) return error;
   if (catalog_.cluster_name_ == command.name) return {};
   catalog_.cluster_name_ = command.name;
@@ -300,7 +300,7 @@ CheckError Catalog::NodeCommands::execute(const SetClusterName& command) {
   return {};
 }
 
-bool Catalog::NodeCommands::is_unfinished(const Catalog& catalog, const Command& command) {
+bool ReplicatedCatalog::NodeCommands::is_unfinished(const ReplicatedCatalog& catalog, const Command& command) {
   if (const auto* up = std::get_if<NodeUp>(&command)) {
     const NodeDefinition* node = catalog.node(up->node);
     return node != nullptr && node->incarnation != up->incarnation;
@@ -320,12 +320,12 @@ bool Catalog::NodeCommands::is_unfinished(const Catalog& catalog, const Command&
   return removal != nullptr && catalog.node(removal->node) != nullptr;
 }
 
-void Catalog::NodeCommands::remove_process_state(NodeId node) {
+void ReplicatedCatalog::NodeCommands::remove_process_state(NodeId node) {
   catalog_.topology_.remove_queues(ending_with_process(node), changes_);
   delete_unused(node);
 }
 
-void Catalog::NodeCommands::delete_unused(NodeId node) {
+void ReplicatedCatalog::NodeCommands::delete_unused(NodeId node) {
   Topology& topology = catalog_.topology_;
   // If no other node runs, the whole cluster has stopped. That deletes no durable auto-delete exchanges.
   if (is_other_running(node))
@@ -335,14 +335,14 @@ void Catalog::NodeCommands::delete_unused(NodeId node) {
 }
 
 // A member that is down counts too: it will apply the log when it returns.
-void Catalog::NodeCommands::raise_feature_level() {
+void ReplicatedCatalog::NodeCommands::raise_feature_level() {
   const auto lowest =
       std::ranges::min_element(catalog_.nodes_, {}, [](const auto& held) { return held->feature_level; });
   FeatureLevel& committed = catalog_.counters_.feature_level;
   if (lowest != catalog_.nodes_.end()) committed = std::max(committed, (*lowest)->feature_level);
 }
 
-bool Catalog::NodeCommands::is_other_running(NodeId node) const {
+bool ReplicatedCatalog::NodeCommands::is_other_running(NodeId node) const {
   return std::ranges::any_of(catalog_.nodes_, [&](const auto& held) { return held->running && held->id != node; });
 }
 

@@ -1,15 +1,15 @@
 // Commands about the nodes of the cluster.
 #pragma once
 
-#include "broker/catalog/catalog.hpp"
+#include "broker/catalog/replicated_catalog.hpp"
 #include "broker/catalog/checks.hpp"
 
 namespace warren::broker {
 
 // Lives for one command. When a node or its process ends, so do the queues that only it had.
-class Catalog::NodeCommands {
+class ReplicatedCatalog::NodeCommands {
  public:
-  NodeCommands(Catalog& catalog, Changes& changes) : catalog_(catalog), changes_(changes) {}
+  NodeCommands(ReplicatedCatalog& catalog, Changes& changes) : catalog_(catalog), changes_(changes) {}
 
   CheckError execute(const AddNode& command);
   CheckError execute(const NodeUp& command);
@@ -24,7 +24,7 @@ class Catalog::NodeCommands {
   void mark_down(const NodeDown& command);
 
   // Returns whether the command, which was just applied, has changed only a part of a node's queues.
-  static bool is_unfinished(const Catalog& catalog, const Command& command);
+  static bool is_unfinished(const ReplicatedCatalog& catalog, const Command& command);
 
  private:
   // Takes a part of its mirrored queues from a running node. Returns false without any change if one command may take
@@ -44,7 +44,7 @@ class Catalog::NodeCommands {
   // Returns why the last steps of the node's decommission must not be taken now.
   CheckError check_decommissioned(const NodeDefinition& node) const;
 
-  Catalog& catalog_;
+  ReplicatedCatalog& catalog_;
   Changes& changes_;
 };
 

@@ -1,4 +1,4 @@
-// Catalog commands about runtime parameters and global parameters.
+// ReplicatedCatalog commands about runtime parameters and global parameters.
 #include <algorithm>
 #include <string>
 #include <utility>

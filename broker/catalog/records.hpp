@@ -35,7 +35,7 @@ using BindingsTo = IntrusiveList<Binding, &Binding::destination_links>;
 // The bindings form an intrusive list, so that an unbound queue needs only two words for them.
 struct QueueRecord {
   QueueDefinition definition;
-  mutable PolicyList::Match policy;  // may be outdated: see Catalog::policy_of()
+  mutable PolicyList::Match policy;  // may be outdated: see ReplicatedCatalog::policy_of()
   BindingsTo incoming;
   ListLinks exclusive_links;  // in the list of one session's exclusive queues
 };
@@ -51,7 +51,7 @@ struct Exchange {
   const ExchangeTypeInfo* type_info = nullptr;  // see routing_type_of()
   QueueRecord* delayed_queue = nullptr;         // null: it holds no messages
   std::unique_ptr<ExchangeType> type;
-  mutable PolicyList::Match policy;  // may be outdated: see Catalog::policy_of()
+  mutable PolicyList::Match policy;  // may be outdated: see ReplicatedCatalog::policy_of()
   BindingsFrom outgoing;
   BindingsTo incoming;
   std::uint32_t outgoing_count = 0;

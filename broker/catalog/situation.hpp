@@ -69,6 +69,7 @@ struct Standing {
   Instant current_until = kNever;
   bool is_stale_for_long = false;  // the definitions have not been known to be current for the wait limit
   bool is_majority_lost = false;   // in a minority, and the missing voters are not expected back
+  bool will_continue_alone = false;  // in a minority, and about to continue without the other node of its pair
 
   friend bool operator==(const Standing&, const Standing&) = default;
 

@@ -38,7 +38,7 @@ constexpr std::array<Predeclared, 8> kPredeclared{{{"", "direct"},
 
 // ---- vhosts ----
 
-CheckError Catalog::TopologyCommands::execute(const AddVhost& command) {
+CheckError ReplicatedCatalog::TopologyCommands::execute(const AddVhost& command) {
   if (tenants_.vhost(command.name) != nullptr) return {};
   VhostRecord& added = tenants_.insert(VhostDefinition{VhostId(++catalog_.counters_.vhost.value), command.name});
   add_predeclared_exchanges(added);
@@ -46,7 +46,7 @@ CheckError Catalog::TopologyCommands::execute(const AddVhost& command) {
   return {};
 }
 
-void Catalog::TopologyCommands::add_predeclared_exchanges(VhostRecord& vhost) {
+void ReplicatedCatalog::TopologyCommands::add_predeclared_exchanges(VhostRecord& vhost) {
   for (const Predeclared& exchange : kPredeclared) {
     if (!exchange.vhost.empty() && exchange.vhost != vhost.definition.name) continue;
     if (topology_.exchange(vhost.definition.id, exchange.name) != nullptr) continue;
@@ -61,7 +61,7 @@ void Catalog::TopologyCommands::add_predeclared_exchanges(VhostRecord& vhost) {
   }
 }
 
-CheckError Catalog::TopologyCommands::execute(const DeleteVhost& command) {
+CheckError ReplicatedCatalog::TopologyCommands::execute(const DeleteVhost& command) {
   VhostRecord* vhost = tenants_.vhost(command.name);
   if (vhost == nullptr) return {};
   if (vhost->definition.metadata.is_protected)
@@ -79,7 +79,7 @@ CheckError Catalog::TopologyCommands::execute(const DeleteVhost& command) {
 
 // ---- exchanges ----
 
-CheckError Catalog::TopologyCommands::execute(const DeclareExchange& command) {
+CheckError ReplicatedCatalog::TopologyCommands::execute(const DeclareExchange& command) {
   const ExchangeDefinition& wanted = command.exchange;
   VhostRecord* vhost = tenants_.vhost(wanted.vhost);
   if (vhost == nullptr) return vhost_deleted();
@@ -100,13 +100,13 @@ CheckError Catalog::TopologyCommands::execute(const DeclareExchange& command) {
   return {};
 }
 
-void Catalog::TopologyCommands::add_exchange(ExchangeDefinition definition) {
+void ReplicatedCatalog::TopologyCommands::add_exchange(ExchangeDefinition definition) {
   definition.id = ExchangeId(++catalog_.counters_.exchange.value);
   changes_.push_back(ExchangeCreated{definition.id});
   topology_.insert(std::move(definition));
 }
 
-CheckError Catalog::TopologyCommands::execute(const DeleteExchange& command) {
+CheckError ReplicatedCatalog::TopologyCommands::execute(const DeleteExchange& command) {
   const VhostDefinition* vhost = catalog_.vhost(command.vhost);
   if (vhost == nullptr) return {};
   if (CheckError error = check_exchange_deletable(command.name, vhost->name)) return error;
@@ -124,7 +124,7 @@ CheckError Catalog::TopologyCommands::execute(const DeleteExchange& command) {
 
 // ---- queues ----
 
-CheckError Catalog::TopologyCommands::execute(const DeclareQueue& command) {
+CheckError ReplicatedCatalog::TopologyCommands::execute(const DeclareQueue& command) {
   VhostRecord* vhost = tenants_.vhost(command.queue.vhost);
   if (vhost == nullptr) return vhost_deleted();
   if (topology_.queue(command.queue.vhost, command.queue.name) != nullptr) return {};
@@ -147,7 +147,7 @@ CheckError Catalog::TopologyCommands::execute(const DeclareQueue& command) {
   return {};
 }
 
-CheckError Catalog::TopologyCommands::execute(const DeleteQueue& command) {
+CheckError ReplicatedCatalog::TopologyCommands::execute(const DeleteQueue& command) {
   constexpr std::ptrdiff_t kBindingsMax = limits::kRemovedPerCommandMax;
   QueueRecord* queue = topology_.queue(command.queue);
   if (queue != nullptr && queue->definition.is_hidden())
@@ -163,13 +163,13 @@ CheckError Catalog::TopologyCommands::execute(const DeleteQueue& command) {
   return {};
 }
 
-CheckError Catalog::TopologyCommands::execute(const DeleteOwnedQueue& command) {
+CheckError ReplicatedCatalog::TopologyCommands::execute(const DeleteOwnedQueue& command) {
   if (!applies(catalog_, command)) return {};
   delete_queue(*topology_.queue(command.queue.id), command.cause != DeletionCause::request || command.has_condition);
   return {};
 }
 
-void Catalog::TopologyCommands::delete_queue(QueueRecord& queue, bool is_conditional) {
+void ReplicatedCatalog::TopologyCommands::delete_queue(QueueRecord& queue, bool is_conditional) {
   const QueueId id = queue.definition.ref.id;
   VhostDefinition& vhost = tenants_.vhost(queue.definition.vhost)->definition;
   // A replicated queue counts even before any forced recovery, because that commits the end of its node's log, which
@@ -187,14 +187,14 @@ void Catalog::TopologyCommands::delete_queue(QueueRecord& queue, bool is_conditi
   topology_.delete_unused(changes_);
 }
 
-bool Catalog::TopologyCommands::applies(const Catalog& catalog, const DeleteOwnedQueue& command) {
+bool ReplicatedCatalog::TopologyCommands::applies(const ReplicatedCatalog& catalog, const DeleteOwnedQueue& command) {
   const QueueDefinition* queue = catalog.queue(command.queue.id);
   if (queue == nullptr || queue->is_partition()) return false;
   const NodeDefinition* owner = catalog.node(queue->owner);
   return owner != nullptr && owner->incarnation == command.incarnation;
 }
 
-CheckError Catalog::TopologyCommands::execute(const DeleteExclusiveQueues& command) {
+CheckError ReplicatedCatalog::TopologyCommands::execute(const DeleteExclusiveQueues& command) {
   std::size_t budget = limits::kRemovedPerCommandMax;
   while (QueueRecord* queue = topology_.exclusive_queue(command.owner))
     if (!topology_.remove_within_budget(budget, *queue, changes_)) break;
@@ -204,7 +204,7 @@ CheckError Catalog::TopologyCommands::execute(const DeleteExclusiveQueues& comma
 
 // ---- bindings ----
 
-CheckError Catalog::TopologyCommands::execute(const Bind& command) {
+CheckError ReplicatedCatalog::TopologyCommands::execute(const Bind& command) {
   if (catalog_.vhost(command.vhost) == nullptr) return vhost_deleted();
   if (CheckError error = check_bind(catalog_, command)) return error;
   const Topology::Endpoints ends = topology_.endpoints_of(command);
@@ -215,7 +215,7 @@ CheckError Catalog::TopologyCommands::execute(const Bind& command) {
   return {};
 }
 
-CheckError Catalog::TopologyCommands::execute(const Unbind& command) {
+CheckError ReplicatedCatalog::TopologyCommands::execute(const Unbind& command) {
   if (CheckError error = check_binding_names(command.binding)) return error;
   Binding* binding = topology_.binding(command.binding);
   if (binding == nullptr) return {};

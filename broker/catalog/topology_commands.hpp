@@ -1,16 +1,16 @@
 // Commands that create and delete vhosts, exchanges, queues and bindings.
 #pragma once
 
-#include "broker/catalog/catalog.hpp"
+#include "broker/catalog/replicated_catalog.hpp"
 #include "broker/catalog/checks.hpp"
 
 namespace warren::broker {
 
 // Lives for one command. Checks it, assigns identities, and appends what it has changed to `changes`. An error changes
 // nothing. Declaring what exists and deleting what is missing succeed without a change.
-class Catalog::TopologyCommands {
+class ReplicatedCatalog::TopologyCommands {
  public:
-  TopologyCommands(Catalog& catalog, Changes& changes)
+  TopologyCommands(ReplicatedCatalog& catalog, Changes& changes)
       : catalog_(catalog), tenants_(catalog.tenants_), topology_(catalog.topology_), changes_(changes) {}
 
   CheckError execute(const AddVhost& command);
@@ -21,7 +21,7 @@ class Catalog::TopologyCommands {
   CheckError execute(const DeleteQueue& command);
   CheckError execute(const DeleteOwnedQueue& command);
   // Whether the queue exists, is not partitioned, and belongs to the process that the command names.
-  static bool applies(const Catalog& catalog, const DeleteOwnedQueue& command);
+  static bool applies(const ReplicatedCatalog& catalog, const DeleteOwnedQueue& command);
   CheckError execute(const DeleteExclusiveQueues& command);
   CheckError execute(const Bind& command);
   CheckError execute(const Unbind& command);
@@ -35,7 +35,7 @@ class Catalog::TopologyCommands {
   // unused, which divergent messages on another node would disprove (VhostDefinition::conditionally_deleted).
   void delete_queue(QueueRecord& queue, bool is_conditional);
 
-  Catalog& catalog_;
+  ReplicatedCatalog& catalog_;
   Tenants& tenants_;
   Topology& topology_;
   Changes& changes_;

@@ -64,22 +64,37 @@ bool ClusterView::may_regain_quorum() const {
   return has_disc_member && voters >= raft.configuration.majority();
 }
 
-const broker::NodeDefinition* ClusterView::partner() const {
-  const broker::NodeDefinition* found = nullptr;
-  std::size_t others = 0;
-  catalog.for_each_node([&](const broker::NodeDefinition& node) {
-    if (node.id == identity.self || (node.incarnation == 0 && raft.configuration.find(node.id) == nullptr)) return;
-    found = &node;
-    ++others;
-  });
-  return others == 1 ? found : nullptr;
+ClusterShape ClusterView::shape() const {
+  const raft::Configuration& group = raft.configuration;
+  ClusterShape shape{handling, {}, static_cast<bool>(partner())};
+  shape.nodes.push_back({.id = identity.self,
+                         .name = identity.name,
+                         .kind = identity.kind,
+                         .is_voter = group.is_voter(identity.self, raft.member_id),
+                         .has_resigned = group.has_resigned(identity.self),
+                         .is_running = catalog.node_running(identity.self),
+                         .is_starting = !has_registered(),
+                         .is_from_backup = identity.is_restored && !has_registered()});
+  const auto add_peer = [&](NodeId node, broker::NodeKind kind, bool has_started) {
+    if (node == identity.self) return;
+    const raft::Member* member = group.find(node);
+    shape.nodes.push_back({.id = node,
+                           .name = name_of(node),
+                           .kind = kind,
+                           .is_voter = member != nullptr && member->voter,
+                           .has_resigned = group.has_resigned(node),
+                           .is_reachable = reaches(node) && (has_started || member != nullptr),
+                           .is_running = catalog.node_running(node)});
+  };
+  catalog.for_each_node([&](const broker::NodeDefinition& node) { add_peer(node.id, node.kind, node.incarnation != 0); });
+  for (const raft::Member& member : group.members())
+    if (catalog.node(member.id) == nullptr) add_peer(member.id, static_cast<broker::NodeKind>(member.kind), true);
+  return shape;
 }
-
-bool ClusterView::lets_ram_node_survive() const { return handling.mode != NetsplitMode::pause_minority; }
 
 broker::Situation ClusterView::situation() const {
   if (!is_majority_reachable()) return broker::Situation::minority;
-  if (const broker::NodeDefinition* other = is_only_voter() ? partner() : nullptr; other != nullptr && !other->running)
+  if (const broker::NodeDefinition* other = is_only_voter() ? catalog.node(partner()) : nullptr; other != nullptr && !other->running)
     return broker::Situation::pair_survivor;
   return is_disc_alive ? broker::Situation::majority : broker::Situation::no_disc_node;
 }

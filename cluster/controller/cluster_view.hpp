@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "broker/catalog/catalog.hpp"
+#include "cluster/controller/cluster_shape.hpp"
 #include "cluster/controller/identity.hpp"
 #include "cluster/controller/members/outages.hpp"
 #include "cluster/controller/proposals/local_proposals.hpp"
@@ -76,11 +77,12 @@ struct ClusterView {
   // Whether a majority of the voters, including a disc node, is reachable or may still return (see awaits()).
   bool may_regain_quorum() const;
 
-  // The other node of a two-node cluster; null in any other cluster. A node that has never started does not count,
-  // because it holds nothing that could diverge.
-  const broker::NodeDefinition* partner() const;
-  // Whether a ram node continues alone when the disc node of its two-node cluster is gone.
-  bool lets_ram_node_survive() const;
+  // The other node of a pair; none in any other cluster.
+  NodeId partner() const { return find_partner(catalog, identity.self, raft.configuration); }
+  // Contains this node, and every other node of the catalog or the Raft group.
+  ClusterShape shape() const;
+  // What this node does if the nodes that it cannot reach stay away.
+  Outlook outlook() const { return shape().outlook(identity.self); }
   // This node's situation as far as it follows from the nodes that it reaches; never `unsure`.
   broker::Situation situation() const;
   // Whether that situation allows the activity. Requires: the activity is fail_over, clean_up or change_definitions,

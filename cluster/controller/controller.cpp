@@ -31,7 +31,8 @@ broker::Standing Controller::standing(Instant now) const {
           .current_until = parts_.freshness.current_until(),
           .is_stale_for_long = parts_.freshness.is_stale_for_long(),
           .is_majority_lost = situation == broker::Situation::minority && !cluster.may_regain_quorum() &&
-                              !cluster.outages.is_loss_recent(now)};
+                              !cluster.outages.is_loss_recent(now),
+          .will_continue_alone = situation == broker::Situation::minority && continues_alone(cluster.outlook())};
 }
 
 broker::Situation Controller::situation() const {

@@ -126,7 +126,7 @@ class Controller {
   broker::Situation situation() const;
   const StartCheck& start_check() const { return parts_.start_check; }
   const FailureDetector& detector() const { return parts_.liveness.detector(); }
-  AbsentPeers absent_peers(Instant now) const { return parts_.liveness.absent_peers(parts_.catalog, now); }
+  broker::PeerStates peer_states(Instant now) const { return parts_.liveness.peer_states(parts_.catalog, now); }
   const NodeStatus* status_of(NodeId node) const { return parts_.liveness.status_of(node, parts_.catalog); }
   std::uint8_t peer_alarms() const { return parts_.liveness.peer_alarms(parts_.catalog); }
   std::vector<NodeId> failed_disks() const { return parts_.liveness.failed_disks(parts_.catalog); }

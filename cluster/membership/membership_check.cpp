@@ -33,18 +33,14 @@ bool is_member(const std::string& seed, const std::vector<broker::NodeDefinition
 // force_boot loses data, so it is suggested only where nothing else ends the wait.
 std::string advice_without_majority(const ClusterView& view) {
   if (!view.has_definitions()) return "This node has no definitions of its own, so start the missing nodes";
-  const broker::NodeDefinition* partner = view.partner();
+  if (continues_alone(view.outlook()))
+    return "If the other node does not return within cluster_publish_timeout, this node continues alone";
+  const broker::NodeDefinition* partner = view.catalog.node(view.partner());
   if (partner != nullptr && partner->kind == broker::NodeKind::ram && view.identity.is_restored &&
       !view.has_registered())
     return fmt::format(
         "This node was restored from a backup. If the ram node has restarted too, run 'warrenctl -n {} force_boot'",
         view.identity.name);
-  if (partner != nullptr && view.handling.mode == NetsplitMode::automatic) {
-    const bool has_ram_node = view.identity.kind == broker::NodeKind::ram || partner->kind == broker::NodeKind::ram;
-    if (view.identity.kind != broker::NodeKind::witness &&
-        (has_ram_node ? view.lets_ram_node_survive() : view.has_registered()))
-      return "If the other node does not return within cluster_publish_timeout, this node continues alone";
-  }
   return fmt::format("If those nodes are permanently lost, run 'warrenctl -n {} force_boot' to continue without them",
                      view.identity.name);
 }

@@ -51,33 +51,16 @@ bool descends_from(const LogGeneration& younger, const LogGeneration& older) {
   return std::ranges::find(younger.ancestors, older.id) != younger.ancestors.end();
 }
 
-// Counting voters is not enough: a third node has no vote for a while after it has joined, resigned or lost its memory,
-// and after an operator's forced recovery it is not even in the Raft group.
-bool is_cluster_of_two(const ClusterView& view) {
-  const raft::Configuration& group = view.raft.configuration;
-  bool has_third = false;
-  view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
-    has_third |= node.incarnation != 0 && group.find(node.id) == nullptr;
-  });
-  return group.members().size() == 2 && group.voter_count() == 2 && !has_third;
-}
-
-// Whether this node may continue without its peer. In a cluster of two a commit needs both nodes, so each has every
-// committed entry, and neither starts from stale definitions. The catalog must list the node's process: one that has
-// just started may have missed entries while it was down.
-bool may_continue_alone(const ClusterView& view) {
-  const raft::Configuration& configuration = view.raft.configuration;
+// Whether the Raft group certainly consists of the two nodes of a pair, both with a vote, and the catalog lists this
+// process. A commit then needs both nodes, so each has every committed entry.
+bool is_one_of_two_voters(const ClusterView& view) {
   // The peer of a stopping node may be the only voter by now.
-  if (!is_cluster_of_two(view) || view.is_shutting_down) return false;
+  if (view.is_shutting_down || !view.has_registered()) return false;
   // The silence of the peer probably means that it has removed this node.
-  if (view.self() != nullptr && view.self()->decommissioning && view.self()->draining) return false;
-  const raft::Member* self = configuration.find(view.identity.self);
-  // The configuration must be applied. An uncommitted or outdated one may hide a third member (see
-  // Peers::commit_index), with which the peer may have a majority.
-  const bool certain = configuration == view.applied_configuration;
-  const bool may_survive = view.identity.kind == broker::NodeKind::disc ||
-                           (view.identity.kind == broker::NodeKind::ram && view.lets_ram_node_survive());
-  return certain && self != nullptr && self->voter && view.raft.promoted && view.has_registered() && may_survive;
+  if (view.self()->decommissioning && view.self()->draining) return false;
+  // An uncommitted or outdated configuration may hide a third member (see Peers::commit_index), with which the peer may
+  // have a majority.
+  return view.raft.configuration == view.applied_configuration && view.is_voter();
 }
 
 // Whether the log contains a command that is not applied here, and for which `matches` returns true.
@@ -108,7 +91,7 @@ bool has_unapplied_removal(const ClusterView& view) {
 // definitions or nodes has needed this node, so its log contains them all, even if it has just started. That is not
 // true of a log from a backup.
 const broker::NodeDefinition* find_needed_ram_partner(const ClusterView& view) {
-  const broker::NodeDefinition* partner = view.partner();
+  const broker::NodeDefinition* partner = view.catalog.node(view.partner());
   if (partner == nullptr || partner->kind != broker::NodeKind::ram || view.identity.kind != broker::NodeKind::disc)
     return nullptr;
   if (view.self() == nullptr || view.self()->decommissioning) return nullptr;
@@ -167,8 +150,7 @@ void ForcedRecovery::step(const Update&, const ClusterView& view, Instant now, S
     effects.forces_recovery = true;
     return;
   }
-  const bool must_wait = view.handling.mode == NetsplitMode::pause_minority || view.is_paused;
-  if (must_wait || !may_continue_alone(view) || view.is_majority_reachable()) {
+  if (view.is_majority_reachable() || view.is_paused || !continues_alone(view.outlook()) || !is_one_of_two_voters(view)) {
     isolated_since_ = kNever;
     return;
   }

@@ -13,7 +13,8 @@ bool PauseRule::update(const NetsplitHandling& handling, const std::vector<Membe
     partial_since_ = now;
   const bool minority = handling.mode == NetsplitMode::pause_minority;
   if (minority && partial && now >= partial_since_ + partial_for_ms_) paused_ = until_all_reachable_ = true;
-  if (lacks_required_members(handling, members)) {
+  const bool awaits_member = until_all_reachable_ && !std::ranges::all_of(members, &MemberView::is_reachable);
+  if (awaits_member || lacks_required_members(handling, members)) {
     paused_ = true;
     reachable_since_ = kNever;
   } else if (paused_) {
@@ -23,10 +24,9 @@ bool PauseRule::update(const NetsplitHandling& handling, const std::vector<Membe
   return paused_;
 }
 
-bool PauseRule::lacks_required_members(const NetsplitHandling& handling, const std::vector<MemberView>& members) const {
+bool lacks_required_members(const NetsplitHandling& handling, const std::vector<MemberView>& members) {
   const auto seen = static_cast<std::size_t>(std::ranges::count(members, true, &MemberView::is_reachable));
-  if (handling.mode == NetsplitMode::pause_minority)
-    return until_all_reachable_ ? seen < members.size() : seen * 2 <= members.size();
+  if (handling.mode == NetsplitMode::pause_minority) return seen * 2 <= members.size();
   if (handling.mode != NetsplitMode::pause_if_all_down) return false;
   // If no member is on the list, the node never pauses.
   bool any_listed = false;

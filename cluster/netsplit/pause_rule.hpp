@@ -9,6 +9,9 @@
 
 namespace warren::cluster {
 
+// Whether `handling` pauses a node that reaches only these of the members.
+bool lacks_required_members(const NetsplitHandling& handling, const std::vector<MemberView>& members);
+
 // Decides whether this node should pause, from which members it can reach over time. NetsplitHandler acts on the
 // result.
 class PauseRule {
@@ -23,8 +26,6 @@ class PauseRule {
   bool update(const NetsplitHandling& handling, const std::vector<MemberView>& members, bool partial, Instant now);
 
  private:
-  bool lacks_required_members(const NetsplitHandling& handling, const std::vector<MemberView>& members) const;
-
   Instant partial_for_ms_;
   bool paused_ = false;
   // Set if a partial netsplit caused the pause. The node still reaches a majority in that case, so it resumes only when

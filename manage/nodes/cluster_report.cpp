@@ -16,7 +16,6 @@ namespace {
 void count_members(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
                    std::map<NodeId, NodeQueues>& all) {
   NodeQueues& owner = all[queue.owner];
-  owner.durable += queue.in_sync.empty();
   ++(is_quorum_critical(catalog, queue, queue.owner) ? owner.paused : owner.failing_over);
   for (const NodeId node : queue.mirrors) {
     ++all[node].members;
@@ -38,7 +37,6 @@ void count_queue(const broker::Catalog& catalog, const broker::QueueDefinition& 
     return broker::allows_unsynced_owner(policy.get(), true) || broker::allows_unsynced_owner(policy.get(), false);
   };
   NodeQueues& owner = all[queue.owner];
-  owner.durable += queue.survives_restart();
   if (!queue.in_sync.empty())
     ++owner.failing_over;
   else if (!queue.mirrors.empty() && may_be_truncated())
@@ -60,21 +58,17 @@ struct StopEffects {
 
 // Returns why the other members could not change the catalog; null: they could.
 const char* why_stuck_without(const MemberStatus& stopped, const ClusterStatus& cluster) {
-  std::size_t others = 0;
-  bool has_disc_node = false;
-  for (const MemberStatus& member : cluster.members) {
-    if (&member == &stopped || !member.is_reachable) continue;
-    ++others;
-    has_disc_node |= member.kind == "disc";
+  using enum cluster::Outlook;
+  const auto is_left = [&](const MemberStatus& member) { return &member != &stopped && member.is_reachable; };
+  if (std::ranges::none_of(cluster.members, is_left)) return "No node is left.";
+  switch (stopped.outlook_without) {
+    case continues:
+    case disc_node_alone: return nullptr;
+    case without_disc_node:
+    case ram_node_alone: return "No disc node is left, so definitions cannot be changed.";
+    case pauses: return "The other nodes pause and disconnect their clients (cluster_partition_handling).";
+    case waits: break;
   }
-  if (others == 0) return "No node is left.";
-  if (2 * others > cluster.members.size())
-    return has_disc_node ? nullptr : "No disc node is left, so definitions cannot be changed.";
-  // A disc node continues alone if it has only one peer.
-  if (cluster.members.size() == 2 && has_disc_node && !cluster.pauses_minority) return nullptr;
-  const bool leaves_ram_node = std::ranges::count(cluster.members, "ram", &MemberStatus::kind) != 0;
-  if (cluster.members.size() == 2 && leaves_ram_node && cluster.lets_ram_node_survive && !cluster.pauses_minority)
-    return "No disc node is left, so definitions cannot be changed.";
   return "No majority is left, so definitions cannot be changed and queues may not fail over.";
 }
 
@@ -99,7 +93,7 @@ StopEffects effects_of_stop(const MemberStatus& member, const NodeQueues& held, 
 }  // namespace
 
 std::string_view member_state(const MemberStatus& member) {
-  if (!member.is_reachable) return "down";
+  if (!member.is_reachable) return member.is_awaited ? "unresponsive" : "down";
   if (!member.running) return "not serving";
   return member.draining ? "maintenance" : "running";
 }

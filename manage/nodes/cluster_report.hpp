@@ -18,7 +18,6 @@ struct NodeQueues {
   std::size_t deleted = 0;       // transient and exclusive ones
   std::size_t paused = 0;        // their other members are no majority
 
-  std::size_t durable = 0;  // of all of these, unless another member is in sync
   std::size_t mirrors = 0;
   std::size_t mirrors_in_sync = 0;
   std::size_t members = 0;         // mirrors of queues with members, which keep their seats while the node is down
@@ -32,7 +31,8 @@ struct NodeQueues {
 // Has an entry for each member, and for former members that still own queues. Visits every queue.
 std::map<NodeId, NodeQueues> count_node_queues(const broker::Catalog& catalog);
 
-// "running", "maintenance", "not serving" or "down", as the responding node sees it.
+// "running", "maintenance", "not serving", "unresponsive" or "down", as the responding node sees it. Clients still
+// wait for an unresponsive node.
 std::string_view member_state(const MemberStatus& member);
 
 // Returns "node", "leader", "nodes", "timeline" and "message". `timeline`: maps of "time" and "text".

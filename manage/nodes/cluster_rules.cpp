@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "cluster/membership/removal_loss.hpp"
 #include "manage/core/rules.hpp"
 #include "manage/nodes/cluster_report.hpp"
 
@@ -193,9 +194,7 @@ class ClusterRules {
         fmt::format("Node {} has no majority: {}. Definitions cannot be changed, and queues do not fail over.",
                     cluster_.node, cluster_.no_majority),
         {{"Start the missing nodes, or restore network connectivity."}}};
-    // A node of a pair lists its unresponsive peer as running for as long as it is going to continue alone.
-    if (cluster_.members.size() == 2 && !cluster_.pauses_minority && cluster_.waits_for.empty() &&
-        std::ranges::all_of(cluster_.members, &MemberStatus::running)) {
+    if (continues_alone(cluster_.outlook)) {
       problem.remedies.push_back({"Or wait: this node continues alone within cluster_publish_timeout."});
       return problem;
     }
@@ -229,8 +228,7 @@ class ClusterRules {
                           held.last_copies);
     problem.remedies.push_back(
         {"If it will never return, remove it. Keep its data directory for restore_queue.",
-         {held.durable + held.last_copies == 0 ? ctl_command({"forget_cluster_node"}, {member.name})
-                                               : ctl_command({"forget_cluster_node", "--accept-loss"}, {member.name})},
+         {cluster::loss_by_removal(catalog_, definition(member).id) ? ctl_command({"forget_cluster_node", "--accept-loss"}, {member.name}) : ctl_command({"forget_cluster_node"}, {member.name})},
          std::move(loss)});
     return problem;
   }

@@ -51,18 +51,9 @@ MemberStatus status_of(const cluster::MembershipView& view, const broker::NodeDe
     if (member.is_reachable && other.id != node.id && receives_heartbeats(view, node.id, other))
       member.reaches.push_back(other.name);
   });
+  member.is_awaited = view.controller().view().awaits(node.id);
   if (node.running) member.cannot_see = unseen_by(view, node);
   return member;
-}
-
-// Scripts take it for a promise that this node works alone when the other one of two is no longer listed as running. So
-// a silent peer stays listed until this node has given it up, as in RabbitMQ.
-bool is_awaited_partner(const cluster::MembershipView& view, const broker::NodeDefinition& node) {
-  const cluster::ClusterView cluster = view.controller().view();
-  const bool may_survive = view.kind() == broker::NodeKind::disc
-                               ? node.kind != broker::NodeKind::witness
-                               : view.kind() == broker::NodeKind::ram && cluster.lets_ram_node_survive();
-  return view.catalog().node_count() == 2 && may_survive && !cluster.is_paused && cluster.awaits(node.id);
 }
 
 std::vector<std::string> outdated_members(const broker::Catalog& catalog) {
@@ -93,17 +84,20 @@ ClusterStatus cluster_status(const cluster::MembershipView& view, bool lost_majo
   status.feature_level = view.catalog().feature_level();
   status.outdated_members = outdated_members(view.catalog());
   status.situation = view.controller().situation();
-  status.lets_ram_node_survive = view.controller().view().lets_ram_node_survive();
+  const cluster::ClusterShape shape = view.controller().view().shape();
+  status.outlook = shape.outlook(view.self().self);
+  status.is_needed_for_majority = shape.needs_for_majority(view.self().self);
   status.waits_for = view.waits_for();
   status.no_majority = view.no_majority();
   if (const broker::NodeDefinition* node = view.most_current_node()) status.most_current = node->name;
-  const cluster::NetsplitMode mode = view.controller().view().handling.mode;
-  status.pauses_minority =
-      mode == cluster::NetsplitMode::pause_minority || mode == cluster::NetsplitMode::pause_if_all_down;
   const std::vector<NodeId> missing = lost_majority ? view.unreachable_peers() : std::vector<NodeId>{};
   view.catalog().for_each_node([&](const broker::NodeDefinition& node) {
     MemberStatus member = status_of(view, node);
-    if (contains(missing, node.id) && !is_awaited_partner(view, node)) member.running = false;
+    member.outlook_without = shape.without(node.id).best_outlook();
+    // Scripts take it for a promise that this node works alone when the other one of two is no longer listed as
+    // running. So an unresponsive partner stays listed until this node has given it up, as in RabbitMQ.
+    const bool is_awaited_partner = member.is_awaited && continues_alone(status.outlook);
+    if (contains(missing, node.id) && !is_awaited_partner) member.running = false;
     status.members.push_back(std::move(member));
   });
   return status;

@@ -97,6 +97,7 @@ JsonValue value_of(const ClusterStatus& status) {
                 {"running_nodes", std::move(sorted.running)},
                 {"missing_nodes", std::move(sorted.missing)},
                 {"majority", status.no_majority.empty()},
+                {"needed_for_majority", status.is_needed_for_majority},
                 {"waits_for", text_or_null(status.waits_for)},
                 {"versions", std::move(sorted.versions)},
                 {"maintenance_status", std::move(sorted.maintenance)},

@@ -13,6 +13,7 @@
 #include "base/log_line.hpp"
 #include "base/text/json.hpp"
 #include "broker/catalog/situation.hpp"
+#include "cluster/controller/outlook.hpp"
 
 namespace warren::manage {
 
@@ -65,6 +66,8 @@ struct MemberStatus {
   std::string refusal = {};  // why it and the responding node refuse to connect, though both run; empty: they do not
   std::string_view health = kHealthy;  // one of kHealthNames
   std::uint32_t sync_latency_us = 0;   // see cluster::DiskStatus; zero: unknown
+  bool is_awaited = false;  // it is unreachable, but not considered failed yet
+  cluster::Outlook outlook_without = cluster::Outlook::continues;  // of the other members, if this one fails
 };
 
 struct ClusterStatus {
@@ -74,7 +77,6 @@ struct ClusterStatus {
   std::vector<MemberStatus> members;
   std::string waits_for = {};     // why the responding node does not serve clients yet; empty: it does
   std::string no_majority = {};   // missing members, as text; empty: the responding node reaches a majority
-  bool pauses_minority = false;   // cluster_partition_handling may pause a node without a majority
   std::string most_current = {};  // the reachable node on which force_boot loses least; empty: none has the definitions
   std::size_t target_group_size = 0;  // the setting of the responding node; see cluster::PlacementSettings
   bool restores_members = true;       // its setting is_automatic
@@ -82,14 +84,15 @@ struct ClusterStatus {
   // The members whose level is below that of another one, and which therefore keep the cluster's from rising.
   std::vector<std::string> outdated_members = {};
   broker::Situation situation = broker::Situation::majority;  // of the responding node
-  bool lets_ram_node_survive = false;                         // the ram node of a two-node cluster would continue alone
+  cluster::Outlook outlook = cluster::Outlook::continues;  // of the responding node
+  bool is_needed_for_majority = false;  // the responding node; see ClusterShape::needs_for_majority()
 };
 
 // "Memory alarm on node w1@localhost"
 std::string alarm_message(std::string_view resource, std::string_view node);
 
-// Has the keys of `rabbitmqctl cluster_status --formatter json`, "leader", "health", "situation" and those of
-// add_feature_level().
+// Has the keys of `rabbitmqctl cluster_status --formatter json`, "leader", "health", "situation",
+// "needed_for_majority" and those of add_feature_level().
 JsonValue value_of(const ClusterStatus& status);
 
 // Sets "feature_level" and "feature_level_waits_for".

@@ -113,9 +113,9 @@ void ControlPlane::share_node_states() {
   FlowControl& flow = shard_.flow;
   sender.announce_unreachable(running_but_unreachable(catalog(), controller.detector()));
   if (shard_.sessions.totals().set_peers(controller.peer_connections())) share_clients();
-  // The catalog may have taken a node off the lists since the last call, so each comparison alone can miss a change.
-  const cluster::AbsentPeers absent = controller.absent_peers(now_ms());
-  if (shard_.follower.set_absent_peers(absent) || absent != sender.announced_absent()) sender.announce_absent(absent);
+  // The catalog may have changed a peer's state since the last call, so each comparison alone can miss a change.
+  const broker::PeerStates peers = controller.peer_states(now_ms());
+  if (shard_.follower.set_peer_states(peers) || peers != sender.announced_peers()) sender.announce_peers(peers);
   share_standing();
   watch_disks();
   if (const std::uint8_t alarms = controller.peer_alarms(); flow.alarms().set_peers(alarms)) {

@@ -80,7 +80,7 @@ void ControlProxy::apply_node_states(const ShardBatch& batch) {
     flow.update_alarms();
   }
   if (batch.unreachable) shard_.sender.windows().set_unreachable(*batch.unreachable);
-  if (batch.absent_peers) (void)shard_.follower.set_absent_peers(*batch.absent_peers);
+  if (batch.peer_states) (void)shard_.follower.set_peer_states(*batch.peer_states);
   if (batch.standing) shard_.follower.set_standing(*batch.standing);
   if (batch.connections) shard_.sessions.connections().set_remote(*batch.connections);
 }

@@ -52,7 +52,7 @@ class CatalogFollower {
   // the generation that the snapshot discards.
   virtual void replace_catalog(const broker::CatalogImage& image, std::vector<DivergentQueue> divergent) = 0;
   // Tells the shard which peers are unreachable or considered failed. Returns whether that differs from before.
-  virtual bool set_absent_peers(const cluster::AbsentPeers& absent) = 0;
+  virtual bool set_peer_states(const broker::PeerStates& peers) = 0;
   // Tells the shard what its node may do at present.
   virtual void set_standing(const broker::Standing& standing) = 0;
   // Processes the batches from other shards that were held back until this shard's catalog caught up with the sender's.

@@ -14,8 +14,8 @@ namespace {
 // mirror. What the queue accepts meanwhile cannot be confirmed, and would have to be enqueued again after the forced
 // recovery (SenderTable::contest).
 bool awaits_partner(const broker::Catalog& catalog, const broker::QueueDefinition& queue, NodeId self) {
-  return catalog.standing().reported == broker::Situation::minority && catalog.node_count() == 2 &&
-         catalog.overdue().empty() && queue.owner == self && !queue.has_members() && !queue.in_sync.empty();
+  return catalog.standing().will_continue_alone && queue.owner == self && !queue.has_members() &&
+         !queue.in_sync.empty() && !catalog.peer(queue.in_sync.front()).is_overdue;
 }
 
 }  // namespace

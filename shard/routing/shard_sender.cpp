@@ -197,10 +197,10 @@ void ShardSender::announce_unreachable(const std::vector<NodeId>& nodes) {
     if (to != self_) batches_[to].unreachable = nodes;
 }
 
-void ShardSender::announce_absent(const cluster::AbsentPeers& absent) {
-  announced_absent_ = absent;
+void ShardSender::announce_peers(const broker::PeerStates& peers) {
+  announced_peers_ = peers;
   for (ShardIndex to = 0; to < batches_.size(); ++to)
-    if (to != self_) batches_[to].absent_peers = absent;
+    if (to != self_) batches_[to].peer_states = peers;
 }
 
 void ShardSender::announce_standing(const broker::Standing& standing) {

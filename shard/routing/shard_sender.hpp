@@ -70,8 +70,8 @@ class ShardSender {
   void announce_alarms(std::uint8_t elsewhere);
   // Tells the other shards of this node which nodes are unreachable, unless the list is the same as in the last call.
   void announce_unreachable(const std::vector<NodeId>& nodes);
-  void announce_absent(const cluster::AbsentPeers& absent);
-  const cluster::AbsentPeers& announced_absent() const { return announced_absent_; }
+  void announce_peers(const broker::PeerStates& peers);
+  const broker::PeerStates& announced_peers() const { return announced_peers_; }
   void announce_standing(const broker::Standing& standing);
   // Tells the other shards of this node which disks have failed or stalled. Does nothing and returns false if `disks`
   // is the same as in the last call.
@@ -157,7 +157,7 @@ class ShardSender {
   Instant now_ms_ = 0;
   bool has_stale_routes_ = false;  // see Enqueue::has_stale_route
   std::vector<NodeId> announced_unreachable_;
-  cluster::AbsentPeers announced_absent_;
+  broker::PeerStates announced_peers_;
   SickDisks announced_sick_disks_;
   std::vector<NodeId> connection_resets_;
 };

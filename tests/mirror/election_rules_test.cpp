@@ -13,6 +13,7 @@
 
 #include "tests/broker/queue/queue_fixture.hpp"
 #include "tests/broker/session/surroundings.hpp"
+#include "tests/broker/catalog/peer_states.hpp"
 
 namespace warren::election_rules_test {
 
@@ -128,7 +129,7 @@ struct Elections : broker::session::testing::SessionFixture {
       answers[peer.node] = peer.role == Role::no_replica ? StampResponse{broker::kDroppedCopy}
                                                          : StampResponse{{{Epoch(2), peer.batch}, peer.trust}};
     }
-    catalog.set_unreachable(away);
+    catalog.set_peers(broker::testing::unresponsive(away));
     const StampResponse own{{{Epoch(2), kOwnBatch}, one.trust}};
     return decide_election({catalog, queue, source.queue.messages(), own, Absences()}, answers, 0, elapsed_ms);
   }

@@ -7,6 +7,7 @@
 
 #include "tests/broker/queue/queue_fixture.hpp"
 #include "tests/broker/session/surroundings.hpp"
+#include "tests/broker/catalog/peer_states.hpp"
 
 namespace warren::election_test {
 
@@ -150,7 +151,7 @@ TEST_CASE_FIXTURE(Candidate, "with copies from disks, all members answer and the
 }
 
 TEST_CASE_FIXTURE(Candidate, "a member that stays away is awaited longer after a crash than after an orderly stop") {
-  catalog.set_unreachable({kThird});
+  catalog.set_peers(broker::testing::unresponsive({kThird}));
   own = copy_at(10, Trust::unverified);
   SUBCASE("a crash") {
     election.on(kSecond, own);
@@ -164,7 +165,7 @@ TEST_CASE_FIXTURE(Candidate, "a member that stays away is awaited longer after a
 }
 
 TEST_CASE_FIXTURE(Candidate, "a damaged copy never completes a majority") {
-  catalog.set_unreachable({kThird});
+  catalog.set_peers(broker::testing::unresponsive({kThird}));
   election.on(kSecond, copy_at(9, Trust::damaged));
   now.instant_ms += 100 * kLongElectionWait_ms;
   CHECK(step() == Outcome::open);

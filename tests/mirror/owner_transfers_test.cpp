@@ -7,6 +7,7 @@
 
 #include "tests/broker/queue/queue_fixture.hpp"
 #include "tests/broker/session/surroundings.hpp"
+#include "tests/broker/catalog/peer_states.hpp"
 
 namespace warren::owner_transfers_test {
 
@@ -84,7 +85,7 @@ TEST_CASE("a classic queue moves to an in-sync mirror, also without a majority o
   const std::vector<NodeId> others{f.add_node("n3"), f.add_node("n4")};
   REQUIRE(f.definition().mirrored_by(others.front()));
   CHECK_FALSE(f.transfers.is_possible(f.definition(), others.front()));
-  f.catalog.set_unreachable(others);
+  f.catalog.set_peers(broker::testing::unresponsive(others));
   CHECK(f.transfers.is_possible(f.definition(), kPeerNode));
 }
 
@@ -118,7 +119,7 @@ TEST_CASE("a transfer is proposed once, and ends as soon as it has become imposs
     f.now.instant_ms += 2000;
   }
   SUBCASE("a controller that may lack its majority is not") {
-    f.catalog.set_unreachable({kPeerNode});
+    f.catalog.set_peers(broker::testing::unresponsive({kPeerNode}));
     f.now.instant_ms += 2000;
   }
   SUBCASE("the node drains") { f.apply(broker::SetDraining{kPeerNode, true}); }

@@ -1,4 +1,5 @@
 #include "shard/catalog_replica.hpp"
+#include "tests/broker/catalog/peer_states.hpp"
 
 #include <doctest/doctest.h>
 
@@ -171,11 +172,11 @@ TEST_CASE_FIXTURE(ReplicaFixture,
 }
 
 TEST_CASE_FIXTURE(ReplicaFixture, "an unreachable node is dropped once, and resolved when it is reachable") {
-  const CatalogActions lost = replica.set_absent({.given_up = {kOther}});
+  const CatalogActions lost = replica.set_peers(broker::testing::failed({kOther}));
   CHECK(find<DropPeer>(lost) != nullptr);
-  CHECK(replica.set_absent({.given_up = {kOther}}).empty());
+  CHECK(replica.set_peers(broker::testing::failed({kOther})).empty());
   CHECK_FALSE(replica.catalog().node_reachable(kOther));
-  const CatalogActions back = replica.set_absent({});
+  const CatalogActions back = replica.set_peers({});
   REQUIRE(find<ResolvePeer>(back) != nullptr);
   CHECK_FALSE(find<ResolvePeer>(back)->found.ended);
 }

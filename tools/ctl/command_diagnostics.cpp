@@ -20,13 +20,6 @@ bool has_option(const manage::Operation& operation, std::string_view name) {
   return std::ranges::find(operation.options, name, &manage::Option::name) != operation.options.end();
 }
 
-// Clusters of one or two nodes continue without a majority.
-bool has_majority_without_one(const JsonMap& cluster) {
-  const std::size_t running = list_of(cluster, "running_nodes").size();
-  const std::size_t all = running + list_of(cluster, "missing_nodes").size();
-  return all <= 2 || running > all / 2 + 1;
-}
-
 std::string memory_lines(const JsonMap& status, std::string_view unit) {
   const JsonMap& memory = map_of(status, "memory");
   const std::int64_t total = std::max<std::int64_t>(1, integer_of(memory, "rss").value_or(0));
@@ -125,7 +118,7 @@ int CommandRun::await_spare_majority() {
     if (!answer) return print_error(answer.error());
     if (!*answer) return print_error(answer->error());
     const JsonMap* cluster = (*answer)->if_object();
-    if (cluster != nullptr && has_majority_without_one(*cluster))
+    if (cluster != nullptr && !flag_of(*cluster, "needed_for_majority"))
       return await_check("check_if_node_is_quorum_critical", "quorum_critical",
                          "no quorum + 1 online replicas came online for at least some quorum queues or streams");
     client_.pause_ms(kLogPollInterval_ms);

@@ -22,7 +22,7 @@ void drop(QueueAssignment& assignment, NodeId node) {
 
 bool takes_new_mirrors(const NodeDefinition& node) { return !is_going_away(node) && node.leaving == NodeExit::none; }
 
-MirrorSpec spec_for(const Catalog& catalog, const QueueRecord& queue) {
+MirrorSpec spec_for(const ReplicatedCatalog& catalog, const QueueRecord& queue) {
   return catalog.has_mirror_policy(queue) ? mirror_spec(catalog, catalog.policy_of(queue)) : MirrorSpec{};
 }
 
@@ -38,7 +38,7 @@ void elect_owner(QueueAssignment& assignment, bool allow_unsynced) {
 }
 
 // Returns `next` without its change of the owner. The catalog does not take a queue from a running owner, which would
-// nack the publishes that wait there. That owner transfers the queue itself (Catalog::preferred_owner), and until then
+// nack the publishes that wait there. That owner transfers the queue itself (ReplicatedCatalog::preferred_owner), and until then
 // the future owner stays a mirror.
 QueueAssignment until_transferred(const QueueAssignment& current, const QueueAssignment& next) {
   const auto stays = [&](NodeId node) { return node == next.owner || contains(next.mirrors, node); };
@@ -53,7 +53,7 @@ QueueAssignment until_transferred(const QueueAssignment& current, const QueueAss
 
 // A member whose node is being decommissioned takes over if no other one can. The planner moves it only after the owner
 // has left, so otherwise each would wait for the other.
-NodeId successor_of_leaving_owner(const Catalog& catalog, const QueueDefinition& queue) {
+NodeId successor_of_leaving_owner(const ReplicatedCatalog& catalog, const QueueDefinition& queue) {
   if (const NodeId best = healthy_successor(catalog, queue)) return best;
   for (const NodeId member : queue.in_sync) {
     const NodeDefinition* node = catalog.node(member);
@@ -65,7 +65,7 @@ NodeId successor_of_leaving_owner(const Catalog& catalog, const QueueDefinition&
 
 // Ends the move of a classic queue if its destination has been dropped, or has arrived. In the second case the source
 // loses its copy.
-void settle_move(const Catalog& catalog, QueueAssignment& assignment) {
+void settle_move(const ReplicatedCatalog& catalog, QueueAssignment& assignment) {
   QueueMove& move = assignment.move;
   const auto has_copy = [&](NodeId node) { return node == assignment.owner || contains(assignment.mirrors, node); };
   if (!has_copy(move.to)) move = {};
@@ -84,7 +84,7 @@ void settle_move(const Catalog& catalog, QueueAssignment& assignment) {
 
 // The catalog sees no messages, so it cannot know whether a node that loses its place has the last copy of one. A
 // member needs no such care: it leaves only when its owner proposes that.
-RetainedCopies retained_after(const Catalog& catalog, const QueueDefinition& queue, const QueueAssignment& next) {
+RetainedCopies retained_after(const ReplicatedCatalog& catalog, const QueueDefinition& queue, const QueueAssignment& next) {
   RetainedCopies copies = *queue.retained;
   if (catalog.feature_level() >= kRetainedCopies.level && queue.survives_restart() && !queue.has_members()) {
     copies.former_mirrors.push_back(queue.owner);
@@ -102,17 +102,17 @@ QueueAssignment assignment_of(const QueueDefinition& queue) {
   return {queue.owner, queue.mirrors, queue.in_sync, queue.move};
 }
 
-bool Catalog::has_mirror_policy(QueueId queue) const {
+bool ReplicatedCatalog::has_mirror_policy(QueueId queue) const {
   const QueueRecord* found = topology_.queue(queue);
   return found != nullptr && has_mirror_policy(*found);
 }
 
-bool Catalog::has_mirror_policy(const QueueRecord& queue) const {
+bool ReplicatedCatalog::has_mirror_policy(const QueueRecord& queue) const {
   return !queue.definition.exclusive() && !queue.definition.has_members() &&
          policies_of(queue.definition.vhost).sets_mirrors() && is_mirrored(policy_of(queue));
 }
 
-void Catalog::Assigner::assign_new(QueueDefinition& definition, const EffectivePolicy* policy) const {
+void ReplicatedCatalog::Assigner::assign_new(QueueDefinition& definition, const EffectivePolicy* policy) const {
   catalog_.counters_.has_had_members |= definition.has_members();
   if (definition.has_members()) return choose_members(catalog_, definition);
   definition.group = {};
@@ -133,7 +133,7 @@ void Catalog::Assigner::assign_new(QueueDefinition& definition, const EffectiveP
   definition.mirrors_version = definition.mirrors.empty() ? 0 : 1;
 }
 
-void Catalog::Assigner::reassign(QueueRecord& queue) {
+void ReplicatedCatalog::Assigner::reassign(QueueRecord& queue) {
   if (queue.definition.has_members()) return MemberCommands(catalog_, changes_).update(queue);
   const QueueAssignment current = assignment_of(queue.definition);
   QueueAssignment next = preferred_assignment(catalog_, queue.definition, spec_for(catalog_, queue), current);
@@ -141,7 +141,7 @@ void Catalog::Assigner::reassign(QueueRecord& queue) {
   apply(queue, std::move(next));
 }
 
-void Catalog::Assigner::reassign_later(VhostDefinition& vhost, QueueId from) {
+void ReplicatedCatalog::Assigner::reassign_later(VhostDefinition& vhost, QueueId from) {
   if (vhost.reassign_from && vhost.reassign_from <= from) return;
   vhost.reassign_from = from;
   changes_.push_back(ReassignmentChanged{vhost.id});
@@ -149,7 +149,7 @@ void Catalog::Assigner::reassign_later(VhostDefinition& vhost, QueueId from) {
 
 // There are three reasons to transfer a queue, in this order: a move wants another owner; its owner is sick or leaves
 // the members; or `ha-mode: nodes` does not name its owner.
-NodeId Catalog::preferred_owner(QueueId id) const {
+NodeId ReplicatedCatalog::preferred_owner(QueueId id) const {
   const QueueRecord* queue = topology_.queue(id);
   if (queue == nullptr || queue->definition.in_sync.empty()) return {};
   const QueueMove& move = queue->definition.move;
@@ -170,7 +170,7 @@ NodeId Catalog::preferred_owner(QueueId id) const {
   return next == owner || node(next)->health != NodeHealth::healthy ? NodeId() : next;
 }
 
-QueueAssignment Catalog::Assigner::preferred_assignment(const Catalog& catalog, const QueueDefinition& queue,
+QueueAssignment ReplicatedCatalog::Assigner::preferred_assignment(const ReplicatedCatalog& catalog, const QueueDefinition& queue,
                                                         const MirrorSpec& spec, const QueueAssignment& current) {
   Nodes running;
   for (const auto& node : catalog.nodes_) {
@@ -191,7 +191,7 @@ QueueAssignment Catalog::Assigner::preferred_assignment(const Catalog& catalog, 
   return next;
 }
 
-void Catalog::Assigner::apply(QueueRecord& queue, QueueAssignment assignment) {
+void ReplicatedCatalog::Assigner::apply(QueueRecord& queue, QueueAssignment assignment) {
   QueueDefinition& definition = queue.definition;
   if (!definition.has_members()) settle_move(catalog_, assignment);
   const bool is_same_move = std::exchange(definition.move, assignment.move) == assignment.move;
@@ -214,7 +214,7 @@ void Catalog::Assigner::apply(QueueRecord& queue, QueueAssignment assignment) {
   ++definition.mirrors_version;
 }
 
-void Catalog::Assigner::set_retained(QueueRecord& queue, RetainedCopies copies) {
+void ReplicatedCatalog::Assigner::set_retained(QueueRecord& queue, RetainedCopies copies) {
   QueueDefinition& definition = queue.definition;
   std::erase_if(copies.former_mirrors, [this](NodeId node) { return catalog_.node(node) == nullptr; });
   std::erase_if(copies.unmerged, [this](const UnmergedCopy& copy) { return catalog_.node(copy.node) == nullptr; });
@@ -225,7 +225,7 @@ void Catalog::Assigner::set_retained(QueueRecord& queue, RetainedCopies copies) 
   changes_.push_back(MirrorsChanged{definition.ref.id, definition.mirrors, definition.in_sync, definition.syncing});
 }
 
-void Catalog::Assigner::bump_epoch(QueueRecord& queue, NodeId to) {
+void ReplicatedCatalog::Assigner::bump_epoch(QueueRecord& queue, NodeId to) {
   const NodeId from = catalog_.topology_.set_owner(queue, to);
   Epoch& epoch = queue.definition.ref.epoch;
   epoch = next_epoch(std::max(epoch, catalog_.counters_.epoch_floor), catalog_.counters_.epoch_offset);
@@ -242,7 +242,7 @@ void Catalog::Assigner::bump_epoch(QueueRecord& queue, NodeId to) {
                                   .has_lost_all_copies = has_lost_all_copies});
 }
 
-void Catalog::Assigner::concede(QueueRecord& queue, NodeId to) {
+void ReplicatedCatalog::Assigner::concede(QueueRecord& queue, NodeId to) {
   const NodeId from = queue.definition.owner;
   // The best copy of a classic queue may be that of a former mirror. Unless that is retained, it is kept only while the
   // queue has mirrors.
@@ -272,15 +272,15 @@ void Catalog::Assigner::concede(QueueRecord& queue, NodeId to) {
   if (!is_mirror || (queue.definition.has_members() && queue.definition.move.to)) reassign(queue);
 }
 
-Revision Catalog::Assigner::next_revision() const { return Revision(catalog_.revision().value + 1); }
+Revision ReplicatedCatalog::Assigner::next_revision() const { return Revision(catalog_.revision().value + 1); }
 
 template <class Wanted>
-std::vector<QueueRecord*> Catalog::Assigner::queues(const Wanted& wanted) const {
+std::vector<QueueRecord*> ReplicatedCatalog::Assigner::queues(const Wanted& wanted) const {
   const Topology& topology = catalog_.topology_;
   return topology.oldest_queues(topology.record_count(), wanted);
 }
 
-void Catalog::Assigner::remove_node(NodeId node, NodeExit reason) {
+void ReplicatedCatalog::Assigner::remove_node(NodeId node, NodeExit reason) {
   const auto held = [&](const QueueRecord& queue) {
     const QueueDefinition& definition = queue.definition;
     return !definition.mirrors.empty() && (definition.owner == node || contains(definition.mirrors, node));
@@ -293,7 +293,7 @@ void Catalog::Assigner::remove_node(NodeId node, NodeExit reason) {
 
 // A queue that stays with the node for lack of a successor is left to remove_node(). It would otherwise be selected by
 // every part, and the parts would never end.
-bool Catalog::Assigner::remove_node_from_some(NodeId node, NodeExit reason) {
+bool ReplicatedCatalog::Assigner::remove_node_from_some(NodeId node, NodeExit reason) {
   const auto loses_node = [&](const QueueRecord& queue) {
     const QueueDefinition& definition = queue.definition;
     if (definition.has_members()) return MemberCommands(catalog_, changes_).loses(definition, node);
@@ -307,7 +307,7 @@ bool Catalog::Assigner::remove_node_from_some(NodeId node, NodeExit reason) {
   return true;
 }
 
-bool Catalog::Assigner::release_some_copies(NodeId node) {
+bool ReplicatedCatalog::Assigner::release_some_copies(NodeId node) {
   if (catalog_.feature_level() < kGradualRemovals.level) return false;
   const auto retains = [&](const QueueRecord& queue) {
     return contains(queue.definition.retained->former_mirrors, node);
@@ -325,11 +325,11 @@ bool Catalog::Assigner::release_some_copies(NodeId node) {
 
 // A node that is removed never returns, so a mirror with some of the messages is better than none. Otherwise the policy
 // decides (`ha-promote-on-shutdown`, `ha-promote-on-failure`).
-bool Catalog::Assigner::may_elect_unsynced(const QueueRecord& queue, NodeExit reason) const {
+bool ReplicatedCatalog::Assigner::may_elect_unsynced(const QueueRecord& queue, NodeExit reason) const {
   return reason == NodeExit::removal || allows_unsynced_owner(catalog_.policy_of(queue), reason == NodeExit::shutdown);
 }
 
-void Catalog::Assigner::remove_node(QueueRecord& queue, NodeId node, NodeExit reason) {
+void ReplicatedCatalog::Assigner::remove_node(QueueRecord& queue, NodeId node, NodeExit reason) {
   if (queue.definition.has_members()) {
     MemberRoles roles(queue.definition);
     if (reason == NodeExit::removal) roles.vacate(node);
@@ -351,7 +351,7 @@ void Catalog::Assigner::remove_node(QueueRecord& queue, NodeId node, NodeExit re
   apply(queue, std::move(assignment));
 }
 
-void Catalog::Assigner::remove_mirrors(const std::vector<NodeId>& nodes) {
+void ReplicatedCatalog::Assigner::remove_mirrors(const std::vector<NodeId>& nodes) {
   const auto is_orphaned = [&](const QueueRecord& queue) {
     return !queue.definition.mirrors.empty() && !queue.definition.has_members() &&
            contains(nodes, queue.definition.owner);
@@ -363,7 +363,7 @@ void Catalog::Assigner::remove_mirrors(const std::vector<NodeId>& nodes) {
   }
 }
 
-std::vector<QueueRecord*> Catalog::Assigner::queues_to_relieve_of(const Catalog& catalog, NodeId node,
+std::vector<QueueRecord*> ReplicatedCatalog::Assigner::queues_to_relieve_of(const ReplicatedCatalog& catalog, NodeId node,
                                                                   std::size_t count) {
   return catalog.topology_.oldest_queues(count, [&](const QueueRecord& record) {
     const QueueDefinition& queue = record.definition;
@@ -371,7 +371,7 @@ std::vector<QueueRecord*> Catalog::Assigner::queues_to_relieve_of(const Catalog&
   });
 }
 
-void Catalog::Assigner::relieve_of_some_queues(NodeId node) {
+void ReplicatedCatalog::Assigner::relieve_of_some_queues(NodeId node) {
   if (are_members_suspended(catalog_)) return;
   for (QueueRecord* queue : queues_to_relieve_of(catalog_, node, limits::kReassignedPerCommandMax)) {
     MemberRoles roles(queue->definition);
@@ -383,7 +383,7 @@ void Catalog::Assigner::relieve_of_some_queues(NodeId node) {
 
 // A queue that was ever mirrored keeps getting new epochs, even if it has no mirrors now. Positions are derived from
 // the epoch, so a former mirror that returns cannot mistake new messages for those it has.
-void Catalog::Assigner::bump_epochs(NodeId node) {
+void ReplicatedCatalog::Assigner::bump_epochs(NodeId node) {
   const auto owned = [&](const QueueRecord& queue) {
     return queue.definition.owner == node &&
            (catalog_.has_numbered_publishes(queue.definition) || catalog_.has_mirror_policy(queue));
@@ -397,7 +397,7 @@ void Catalog::Assigner::bump_epochs(NodeId node) {
   }
 }
 
-void Catalog::Assigner::fork_epochs(bool is_by_operator) {
+void ReplicatedCatalog::Assigner::fork_epochs(bool is_by_operator) {
   const auto mirrored = [&](const QueueRecord& queue) {
     return queue.definition.mirrors_version != 0 || queue.definition.has_members() || catalog_.has_mirror_policy(queue);
   };
@@ -416,7 +416,7 @@ void Catalog::Assigner::fork_epochs(bool is_by_operator) {
   }
 }
 
-void Catalog::Assigner::add_node(NodeId node) {
+void ReplicatedCatalog::Assigner::add_node(NodeId node) {
   const NodeDefinition* member = catalog_.node_record(node);
   if (member == nullptr || !member->running || !takes_new_mirrors(*member) || member->kind == NodeKind::witness) return;
   const auto missing = [&](const QueueRecord& queue) {

@@ -5,7 +5,7 @@
 #include <cstdint>
 
 #include "broker/catalog/assignment/assignment.hpp"
-#include "broker/catalog/catalog.hpp"
+#include "broker/catalog/replicated_catalog.hpp"
 
 namespace warren::broker {
 
@@ -15,9 +15,9 @@ namespace warren::broker {
 // Invariant: the owner and the in-sync mirrors of a classic queue have every confirmed message. The catalog sees no
 // messages, so it may shrink the in-sync set by itself, but only the owner can know that a mirror may join it. The
 // exception is a new queue, which has no messages yet. MemberCommands decides for queues with members.
-class Catalog::Assigner {
+class ReplicatedCatalog::Assigner {
  public:
-  Assigner(Catalog& catalog, Changes& changes) : catalog_(catalog), changes_(changes) {}
+  Assigner(ReplicatedCatalog& catalog, Changes& changes) : catalog_(catalog), changes_(changes) {}
 
   // Assigns a new queue. It has no confirmed messages yet, so any running node may own it.
   void assign_new(QueueDefinition& definition, const EffectivePolicy* policy) const;
@@ -57,7 +57,7 @@ class Catalog::Assigner {
   // ownership to a healthy in-sync mirror. It keeps its copies.
   void relieve_of_some_queues(NodeId node);
   // Returns at most `count` of the queues that this would change.
-  static std::vector<QueueRecord*> queues_to_relieve_of(const Catalog& catalog, NodeId node, std::size_t count);
+  static std::vector<QueueRecord*> queues_to_relieve_of(const ReplicatedCatalog& catalog, NodeId node, std::size_t count);
   // Begins new epochs for the mirrored queues of the node, because another process of it owns them now. That process
   // may have lost the last messages of the former one, and must not give their positions to new messages.
   void bump_epochs(NodeId node);
@@ -70,7 +70,7 @@ class Catalog::Assigner {
 
   // Returns the assignment that the policy wants in the end. Its owner may differ from the present one, which then has
   // to transfer the queue first.
-  static QueueAssignment preferred_assignment(const Catalog& catalog, const QueueDefinition& queue,
+  static QueueAssignment preferred_assignment(const ReplicatedCatalog& catalog, const QueueDefinition& queue,
                                               const MirrorSpec& spec, const QueueAssignment& current);
 
  private:
@@ -80,7 +80,7 @@ class Catalog::Assigner {
   template <class Wanted>
   std::vector<QueueRecord*> queues(const Wanted& wanted) const;
 
-  Catalog& catalog_;
+  ReplicatedCatalog& catalog_;
   Changes& changes_;
 };
 

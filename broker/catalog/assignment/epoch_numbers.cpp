@@ -31,7 +31,7 @@ Epoch next_epoch(Epoch behind, std::uint64_t offset) {
 }
 
 // Applies a forced recovery: the catalog of the former generation becomes the first one of the new generation.
-CatalogChanges Catalog::start_generation(const NewGeneration& generation) {
+CatalogChanges ReplicatedCatalog::start_generation(const NewGeneration& generation) {
   Changes changes;
   if (NodeDefinition* founder = node_record(generation.founder); founder != nullptr && generation.makes_disc_node)
     founder->kind = NodeKind::disc;
@@ -73,9 +73,9 @@ CatalogChanges Catalog::start_generation(const NewGeneration& generation) {
   return {std::move(changes)};
 }
 
-Epoch Catalog::last_epoch() const { return std::max(highest_epoch(), counters_.epoch_floor); }
+Epoch ReplicatedCatalog::last_epoch() const { return std::max(highest_epoch(), counters_.epoch_floor); }
 
-Epoch Catalog::highest_epoch() const {
+Epoch ReplicatedCatalog::highest_epoch() const {
   Epoch highest;
   topology_.for_each_queue([&](const QueueRecord& queue) { highest = std::max(highest, queue.definition.ref.epoch); });
   return highest;

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "base/check.hpp"
-#include "broker/catalog/catalog.hpp"
+#include "broker/catalog/replicated_catalog.hpp"
 
 namespace warren::broker {
 namespace {
@@ -15,7 +15,7 @@ bool is_subset(const std::vector<NodeId>& nodes, const std::vector<NodeId>& all)
                              [&](NodeId node) { return std::ranges::count(nodes, node) == 1 && contains(all, node); });
 }
 
-void check_mirrors(const Catalog& catalog, const QueueDefinition& queue) {
+void check_mirrors(const ReplicatedCatalog& catalog, const QueueDefinition& queue) {
   for (const NodeId mirror : queue.mirrors) {
     WARREN_CHECK(mirror != queue.owner && std::ranges::count(queue.mirrors, mirror) == 1,
                  "a node has one copy of a queue");
@@ -48,7 +48,7 @@ void check_members(const QueueDefinition& queue) {
   WARREN_CHECK(group.leaving.size() < copies.size(), "one copy of a queue stays");
 }
 
-void check_partitions(const Catalog& catalog, const QueueDefinition& first) {
+void check_partitions(const ReplicatedCatalog& catalog, const QueueDefinition& first) {
   const Partitioning& state = *first.partitioning;
   WARREN_CHECK(state.count != 0 && state.count <= state.partitions.size() && state.partitions.front() == first.ref.id,
                "partition 0 lists itself and all partitions in use");
@@ -66,7 +66,7 @@ void check_partitions(const Catalog& catalog, const QueueDefinition& first) {
 
 }  // namespace
 
-void check_assignments(const Catalog& catalog) {
+void check_assignments(const ReplicatedCatalog& catalog) {
   catalog.for_each_vhost([&](const VhostDefinition& vhost) {
     catalog.for_each_queue_and_partition(vhost.id, [&](const QueueDefinition& queue) {
       check_mirrors(catalog, queue);

@@ -3,9 +3,9 @@
 
 namespace warren::broker {
 
-class Catalog;
+class ReplicatedCatalog;
 
 // Aborts if the assignment of a queue breaks an invariant. Visits every queue.
-void check_assignments(const Catalog& catalog);
+void check_assignments(const ReplicatedCatalog& catalog);
 
 }  // namespace warren::broker

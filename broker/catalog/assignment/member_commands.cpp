@@ -15,7 +15,7 @@
 namespace warren::broker {
 namespace {
 
-CheckError check_changeable(const Catalog& catalog, const QueueRecord* queue) {
+CheckError check_changeable(const ReplicatedCatalog& catalog, const QueueRecord* queue) {
   if (queue == nullptr) return ClientError{amqp::ReplyCode::not_found, "the queue no longer exists"};
   if (!are_members_suspended(catalog)) return {};
   return precondition_failed("queue membership cannot change until a majority of the nodes has rejoined");
@@ -30,7 +30,7 @@ amqp::Table converted_arguments(amqp::Table arguments, QueueType type) {
 
 // A queue of the other type may match another policy. Returns the key that the conversion would take from the queue, so
 // that it would drop messages which it keeps now; or an empty text.
-std::string_view lost_protection(const Catalog& catalog, const QueueDefinition& queue, QueueType type) {
+std::string_view lost_protection(const ReplicatedCatalog& catalog, const QueueDefinition& queue, QueueType type) {
   const auto settings_for = [&](const QueueDefinition& definition) {
     const PolicyList::EffectivePolicyPtr policy = catalog.policy_for_queue(definition);
     return settings_of(definition, policy == nullptr ? nullptr : &policy->settings);
@@ -49,7 +49,7 @@ std::string_view lost_protection(const Catalog& catalog, const QueueDefinition& 
 // it the only member, which wins at once. The catalog does not see elections, but a restart empties the in-sync set,
 // and only a winner fills it again. Without any mirror, the better copy can only be a retained one, or on a node that
 // is down.
-bool may_await_better_copy(const Catalog& catalog, const QueueDefinition& queue) {
+bool may_await_better_copy(const ReplicatedCatalog& catalog, const QueueDefinition& queue) {
   if (queue.has_members() || queue.ref.epoch == kFirstEpoch || !queue.in_sync.empty()) return false;
   bool is_any_down = false;
   catalog.for_each_node([&](const NodeDefinition& node) {
@@ -59,7 +59,7 @@ bool may_await_better_copy(const Catalog& catalog, const QueueDefinition& queue)
          (is_any_down && catalog.has_mirror_policy(queue.ref.id));
 }
 
-CheckError check_convertible(const Catalog& catalog, const QueueDefinition& queue, QueueType type) {
+CheckError check_convertible(const ReplicatedCatalog& catalog, const QueueDefinition& queue, QueueType type) {
   const std::string& vhost = catalog.vhost(queue.vhost)->name;
   const auto refusal = [&](const std::string& reason) {
     return precondition_failed("cannot convert " + describe_queue(queue.name, vhost) + ": " + reason);
@@ -100,7 +100,7 @@ CheckError check_convertible(const Catalog& catalog, const QueueDefinition& queu
 
 }  // namespace
 
-CheckError Catalog::MemberCommands::execute(const SetMember& command) {
+CheckError ReplicatedCatalog::MemberCommands::execute(const SetMember& command) {
   QueueRecord* queue = catalog_.topology_.queue(command.queue);
   if (CheckError error = check_changeable(catalog_, queue)) return error;
   const QueueDefinition& definition = queue->definition;
@@ -134,7 +134,7 @@ CheckError Catalog::MemberCommands::execute(const SetMember& command) {
 
 // The owner has checked that the change is safe for the members of one version of the definition. For any other version
 // it may not be, so the command then has no effect, and the owner decides again.
-CheckError Catalog::MemberCommands::execute(const ChangeMembers& command) {
+CheckError ReplicatedCatalog::MemberCommands::execute(const ChangeMembers& command) {
   QueueRecord* queue = catalog_.topology_.queue(command.queue.id);
   if (queue == nullptr || queue->definition.mirrors_version != command.mirrors_version) return {};
   MemberRoles roles(queue->definition);
@@ -155,7 +155,7 @@ CheckError Catalog::MemberCommands::execute(const ChangeMembers& command) {
   return {};
 }
 
-CheckError Catalog::MemberCommands::execute(const ConvertQueue& command) {
+CheckError ReplicatedCatalog::MemberCommands::execute(const ConvertQueue& command) {
   QueueRecord* queue = catalog_.topology_.queue(command.queue);
   if (CheckError error = check_changeable(catalog_, queue)) return error;
   const QueueDefinition& first = *catalog_.queue(queue->definition.whole_id());
@@ -168,7 +168,7 @@ CheckError Catalog::MemberCommands::execute(const ConvertQueue& command) {
 }
 
 // The owner has the confirmed messages under both types, so the epoch continues.
-void Catalog::MemberCommands::convert(QueueRecord& queue, QueueType type) {
+void ReplicatedCatalog::MemberCommands::convert(QueueRecord& queue, QueueType type) {
   const std::size_t first = changes_.size();
   QueueDefinition& definition = queue.definition;
   definition.type = type;
@@ -199,7 +199,7 @@ void Catalog::MemberCommands::convert(QueueRecord& queue, QueueType type) {
   if (auto* change = std::get_if<MirrorsChanged>(&changes_.back())) change->has_new_type = true;
 }
 
-void Catalog::MemberCommands::apply(QueueRecord& queue, MemberRoles roles) {
+void ReplicatedCatalog::MemberCommands::apply(QueueRecord& queue, MemberRoles roles) {
   roles.update(catalog_);
   const std::size_t first = changes_.size();
   Assigner(catalog_, changes_).apply(queue, std::move(roles.assignment));
@@ -210,28 +210,28 @@ void Catalog::MemberCommands::apply(QueueRecord& queue, MemberRoles roles) {
   report(queue.definition, first);
 }
 
-void Catalog::MemberCommands::report(const QueueDefinition& queue, std::size_t first) {
+void ReplicatedCatalog::MemberCommands::report(const QueueDefinition& queue, std::size_t first) {
   if (changes_.size() == first)
     changes_.push_back(MirrorsChanged{queue.ref.id, queue.mirrors, queue.in_sync, queue.syncing});
 }
 
-void Catalog::MemberCommands::update(QueueRecord& queue) { apply(queue, MemberRoles(queue.definition)); }
+void ReplicatedCatalog::MemberCommands::update(QueueRecord& queue) { apply(queue, MemberRoles(queue.definition)); }
 
-bool Catalog::MemberCommands::loses(const QueueDefinition& queue, NodeId node) const {
+bool ReplicatedCatalog::MemberCommands::loses(const QueueDefinition& queue, NodeId node) const {
   if (queue.owner != node && !contains(queue.in_sync, node)) return false;
   MemberRoles roles(queue);
   roles.update(catalog_);
   return roles.assignment.owner != queue.owner || roles.assignment.in_sync != queue.in_sync;
 }
 
-std::vector<QueueRecord*> Catalog::MemberCommands::queues_where(const Topology::QueueFilter& wanted) const {
+std::vector<QueueRecord*> ReplicatedCatalog::MemberCommands::queues_where(const Topology::QueueFilter& wanted) const {
   const Topology& topology = catalog_.topology_;
   return topology.oldest_queues(topology.record_count(), [&](const QueueRecord& queue) {
     return queue.definition.has_members() && wanted(queue);
   });
 }
 
-void Catalog::MemberCommands::on_node_up(NodeId node) {
+void ReplicatedCatalog::MemberCommands::on_node_up(NodeId node) {
   if (!catalog_.counters_.has_had_members) return;
   const auto is_affected = [&](const QueueRecord& queue) {
     return queue.definition.owner == node || queue.definition.mirrored_by(node);
@@ -239,14 +239,14 @@ void Catalog::MemberCommands::on_node_up(NodeId node) {
   for (QueueRecord* queue : queues_where(is_affected)) update(*queue);
 }
 
-std::vector<QueueRecord*> Catalog::MemberCommands::shared_with(NodeId node) const {
+std::vector<QueueRecord*> ReplicatedCatalog::MemberCommands::shared_with(NodeId node) const {
   return queues_where([node](const QueueRecord& record) {
     const QueueDefinition& queue = record.definition;
     return queue.owner == node ? !queue.mirrors.empty() : queue.mirrored_by(node);
   });
 }
 
-void Catalog::MemberCommands::readmit(NodeId node, const std::vector<QueueId>& queues) {
+void ReplicatedCatalog::MemberCommands::readmit(NodeId node, const std::vector<QueueId>& queues) {
   for (const QueueId id : queues) {
     QueueRecord* queue = catalog_.topology_.queue(id);
     if (queue == nullptr) continue;  // that of an auto-delete exchange
@@ -263,7 +263,7 @@ void Catalog::MemberCommands::readmit(NodeId node, const std::vector<QueueId>& q
 
 // A forced recovery marks all other nodes as down, so a node that runs has joined this generation. A node that was
 // added but has never started cannot have continued alone, and does not count.
-void Catalog::MemberCommands::resume_with_majority() {
+void ReplicatedCatalog::MemberCommands::resume_with_majority() {
   if (!are_members_suspended(catalog_)) return;
   const auto running = std::ranges::count_if(catalog_.nodes_, [](const auto& node) { return node->running; });
   const auto started = std::ranges::count_if(catalog_.nodes_, [](const auto& node) { return node->incarnation != 0; });
@@ -272,7 +272,7 @@ void Catalog::MemberCommands::resume_with_majority() {
 
 // Every queue gets a new epoch, and with it an election. The new epochs are above all that the nodes have reported from
 // their former generations.
-void Catalog::MemberCommands::resume() {
+void ReplicatedCatalog::MemberCommands::resume() {
   catalog_.counters_.generations.suspends_members = false;
   for (QueueRecord* queue : queues_where([](const QueueRecord&) { return true; })) {
     const NodeId owner = queue->definition.owner;
@@ -281,7 +281,7 @@ void Catalog::MemberCommands::resume() {
   }
 }
 
-void Catalog::MemberCommands::resume_alone(NodeId node) {
+void ReplicatedCatalog::MemberCommands::resume_alone(NodeId node) {
   for (QueueRecord* queue : shared_with(node)) {
     const QueueDefinition& definition = queue->definition;
     const auto running = std::ranges::count_if(members_of(definition),

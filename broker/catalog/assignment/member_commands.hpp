@@ -1,19 +1,19 @@
-// Catalog commands and events of the cluster that change queues with members. members.hpp has the rules, and
+// ReplicatedCatalog commands and events of the cluster that change queues with members. members.hpp has the rules, and
 // docs/internals/election.md the reasons.
 #pragma once
 
 #include <vector>
 
 #include "broker/catalog/assignment/members.hpp"
-#include "broker/catalog/catalog.hpp"
+#include "broker/catalog/replicated_catalog.hpp"
 #include "broker/catalog/checks.hpp"
 
 namespace warren::broker {
 
 // Lives for one command.
-class Catalog::MemberCommands {
+class ReplicatedCatalog::MemberCommands {
  public:
-  MemberCommands(Catalog& catalog, Changes& changes) : catalog_(catalog), changes_(changes) {}
+  MemberCommands(ReplicatedCatalog& catalog, Changes& changes) : catalog_(catalog), changes_(changes) {}
 
   // A request to add or remove a member. It only marks the node as joining or leaving.
   CheckError execute(const SetMember& command);
@@ -51,7 +51,7 @@ class Catalog::MemberCommands {
   void report(const QueueDefinition& queue, std::size_t first);
   std::vector<QueueRecord*> queues_where(const Topology::QueueFilter& wanted) const;
 
-  Catalog& catalog_;
+  ReplicatedCatalog& catalog_;
   Changes& changes_;
 };
 

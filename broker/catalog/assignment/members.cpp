@@ -14,12 +14,12 @@ namespace warren::broker {
 namespace {
 
 // Whether the node runs, and its failover has not begun.
-bool keeps_its_queues(const Catalog& catalog, NodeId id) {
+bool keeps_its_queues(const ReplicatedCatalog& catalog, NodeId id) {
   const NodeDefinition* node = catalog.node(id);
   return node != nullptr && node->running && node->leaving == NodeExit::none;
 }
 
-bool is_good_owner(const Catalog& catalog, const MemberGroup& group, NodeId node) {
+bool is_good_owner(const ReplicatedCatalog& catalog, const MemberGroup& group, NodeId node) {
   return keeps_its_queues(catalog, node) && !is_going_away(*catalog.node(node)) && !contains(group.leaving, node) &&
          catalog.node(node)->health == NodeHealth::healthy;
 }
@@ -34,7 +34,7 @@ NodeId first_node(const std::vector<NodeId>& nodes, const Wanted& wanted) {
 
 // The argument comes first, then the size that the declaration has brought, then the default. A stream is on all
 // present nodes by default.
-std::size_t initial_size_of(const Catalog& catalog, const QueueDefinition& queue) {
+std::size_t initial_size_of(const ReplicatedCatalog& catalog, const QueueDefinition& queue) {
   const bool is_stream = queue.type == QueueType::stream;
   const amqp::Value* argument =
       queue.arguments.find(is_stream ? "x-initial-cluster-size" : "x-quorum-initial-group-size");
@@ -70,9 +70,9 @@ bool has_majority(const Catalog& catalog, const QueueDefinition& queue) {
   return 1 + static_cast<std::size_t>(online) >= majority_of(queue);
 }
 
-bool are_members_suspended(const Catalog& catalog) { return catalog.counters().generations.suspends_members; }
+bool are_members_suspended(const ReplicatedCatalog& catalog) { return catalog.counters().generations.suspends_members; }
 
-std::vector<NodeId> further_members(const Catalog& catalog, const QueueDefinition& queue,
+std::vector<NodeId> further_members(const ReplicatedCatalog& catalog, const QueueDefinition& queue,
                                     const std::vector<NodeId>& copies) {
   std::vector<NodeId> nodes;
   catalog.for_each_node([&](const NodeDefinition& node) {
@@ -89,7 +89,7 @@ std::vector<NodeId> further_members(const Catalog& catalog, const QueueDefinitio
   return nodes;
 }
 
-void choose_members(const Catalog& catalog, QueueDefinition& queue) {
+void choose_members(const ReplicatedCatalog& catalog, QueueDefinition& queue) {
   queue.mirrors = further_members(catalog, queue, {queue.owner});
   queue.in_sync.clear();
   const std::size_t size = initial_size_of(catalog, queue);
@@ -109,11 +109,11 @@ void choose_members(const Catalog& catalog, QueueDefinition& queue) {
   queue.mirrors_version = queue.mirrors.empty() ? 0 : 1;
 }
 
-NodeId healthy_successor(const Catalog& catalog, const QueueDefinition& queue) {
+NodeId healthy_successor(const ReplicatedCatalog& catalog, const QueueDefinition& queue) {
   return first_node(queue.in_sync, [&](NodeId node) { return is_good_owner(catalog, *queue.group, node); });
 }
 
-void MemberRoles::update(const Catalog& catalog) {
+void MemberRoles::update(const ReplicatedCatalog& catalog) {
   if (are_members_suspended(catalog)) return;
   if (!keeps_its_queues(catalog, assignment.owner))
     if (const NodeId candidate = choose_candidate(catalog)) promote(candidate);
@@ -122,7 +122,7 @@ void MemberRoles::update(const Catalog& catalog) {
 }
 
 // The source begins to leave only when the destination counts, so that the queue never has fewer members than before.
-void MemberRoles::continue_move(const Catalog& catalog) {
+void MemberRoles::continue_move(const ReplicatedCatalog& catalog) {
   QueueMove& move = assignment.move;
   if (move.to && !keeps_its_queues(catalog, move.to)) return cancel_move();
   if (contains(group.joining, move.to)) return;
@@ -159,7 +159,7 @@ bool MemberRoles::dismiss(NodeId node) {
   return true;
 }
 
-NodeId MemberRoles::choose_candidate(const Catalog& catalog) const {
+NodeId MemberRoles::choose_candidate(const ReplicatedCatalog& catalog) const {
   const auto runs = [&](NodeId node) { return keeps_its_queues(catalog, node); };
   const auto is_good = [&](NodeId node) { return is_good_owner(catalog, group, node); };
   if (const NodeId good = first_node(assignment.in_sync, is_good)) return good;

@@ -21,6 +21,7 @@
 namespace warren::broker {
 
 class Catalog;
+class ReplicatedCatalog;
 
 inline constexpr std::size_t kDefaultGroupSize = 3;
 
@@ -35,7 +36,7 @@ inline std::size_t majority_of(const QueueDefinition& queue) { return seats_of(q
 inline std::size_t wanted_members(const QueueDefinition& queue) {
   return queue.group->wanted_size != 0 ? queue.group->wanted_size : kDefaultGroupSize;
 }
-// These two depend on the nodes that this one reaches. Catalog commands must have the same result on every node, and so
+// These two depend on the nodes that this one reaches. ReplicatedCatalog commands must have the same result on every node, and so
 // must not use them.
 std::vector<NodeId> online_members(const Catalog& catalog, const QueueDefinition& queue);
 // Whether the queue can serve, at the latest when its online members have caught up.
@@ -44,17 +45,17 @@ bool has_majority(const Catalog& catalog, const QueueDefinition& queue);
 // may have continued alone too, and its generation may win. Messages that were confirmed here would then be published
 // again, and lose their order and their offsets. So no queue with members serves or changes its members until that node
 // has joined, or an operator has given it up (docs/internals/two-node-split.md).
-bool are_members_suspended(const Catalog& catalog);
+bool are_members_suspended(const ReplicatedCatalog& catalog);
 
 // Chooses the members of a new queue, and sets its owner, mirrors, in-sync set and wanted number of members.
-void choose_members(const Catalog& catalog, QueueDefinition& queue);
+void choose_members(const ReplicatedCatalog& catalog, QueueDefinition& queue);
 // Returns the nodes that a queue with these `copies` lacks for its initial size: running ones first, and among
 // them those of other zones. Requires: `copies` begins with the owner.
-std::vector<NodeId> further_members(const Catalog& catalog, const QueueDefinition& queue,
+std::vector<NodeId> further_members(const ReplicatedCatalog& catalog, const QueueDefinition& queue,
                                     const std::vector<NodeId>& copies);
 // Returns an in-sync mirror whose node is healthy and is not about to stop, drain or leave the queue; or none. Also for
 // classic queues.
-NodeId healthy_successor(const Catalog& catalog, const QueueDefinition& queue);
+NodeId healthy_successor(const ReplicatedCatalog& catalog, const QueueDefinition& queue);
 
 // A working copy of the roles in a definition. A command edits it in several steps, and then passes it to
 // MemberCommands::apply(), which makes one change of the catalog from it.
@@ -63,7 +64,7 @@ struct MemberRoles {
       : assignment{queue.owner, queue.mirrors, queue.in_sync, queue.move}, group(*queue.group) {}
 
   // Replaces an owner that is down, takes the members that are down out of the in-sync set, and continues the move.
-  void update(const Catalog& catalog);
+  void update(const ReplicatedCatalog& catalog);
   // The number of members when all changes in progress are complete.
   std::size_t planned_size() const;
   void set_wanted_size(std::size_t size);
@@ -91,8 +92,8 @@ struct MemberRoles {
  private:
   // Returns the running member that most likely wins an election, or none. A wrong guess loses nothing, but costs a
   // concession and another epoch.
-  NodeId choose_candidate(const Catalog& catalog) const;
-  void continue_move(const Catalog& catalog);
+  NodeId choose_candidate(const ReplicatedCatalog& catalog) const;
+  void continue_move(const ReplicatedCatalog& catalog);
 };
 
 }  // namespace warren::broker

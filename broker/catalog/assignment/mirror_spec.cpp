@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "broker/catalog/catalog.hpp"
+#include "broker/catalog/replicated_catalog.hpp"
 #include "broker/definitions/mirror_keys.hpp"
 
 namespace warren::broker {
@@ -16,7 +16,7 @@ std::string_view text_setting(const EffectivePolicy* policy, std::string_view ke
   return text == nullptr ? std::string_view() : std::string_view(*text);
 }
 
-std::vector<NodeId> members(const Catalog& catalog, const amqp::Value* names) {
+std::vector<NodeId> members(const ReplicatedCatalog& catalog, const amqp::Value* names) {
   std::vector<NodeId> nodes;
   const auto* listed = names == nullptr ? nullptr : names->get<amqp::Array>();
   if (listed == nullptr) return nodes;
@@ -30,7 +30,7 @@ std::vector<NodeId> members(const Catalog& catalog, const amqp::Value* names) {
 
 bool is_mirrored(const EffectivePolicy* policy) { return !text_setting(policy, kMirrorModeKey).empty(); }
 
-MirrorSpec mirror_spec(const Catalog& catalog, const EffectivePolicy* policy) {
+MirrorSpec mirror_spec(const ReplicatedCatalog& catalog, const EffectivePolicy* policy) {
   const std::string_view mode = text_setting(policy, kMirrorModeKey);
   if (mode == "all") return {MirrorSpec::Mode::all, 1, {}};
   if (mode.empty()) return {};

@@ -6,13 +6,13 @@
 
 namespace warren::broker {
 
-class Catalog;
+class ReplicatedCatalog;
 
 // Returns whether the policy sets a mirror mode. Null: there is no policy.
 bool is_mirrored(const EffectivePolicy* policy);
 
 // Returns the mirrors that the policy wants. Ignores names of nodes that are not members.
-MirrorSpec mirror_spec(const Catalog& catalog, const EffectivePolicy* policy);
+MirrorSpec mirror_spec(const ReplicatedCatalog& catalog, const EffectivePolicy* policy);
 
 // Returns whether a mirror that is not in sync may become owner after an orderly shutdown of the owner, or otherwise
 // after its failure. By default it may not, so that no confirmed message is lost.

@@ -8,7 +8,7 @@
 
 namespace warren::broker {
 
-CheckError Catalog::MoveCommands::execute(const MoveQueue& command) {
+CheckError ReplicatedCatalog::MoveCommands::execute(const MoveQueue& command) {
   QueueRecord* queue = catalog_.topology_.queue(command.queue);
   if (queue == nullptr) return ClientError{amqp::ReplyCode::not_found, "the queue no longer exists"};
   const QueueDefinition& definition = queue->definition;
@@ -24,7 +24,7 @@ CheckError Catalog::MoveCommands::execute(const MoveQueue& command) {
   return {};
 }
 
-void Catalog::MoveCommands::begin(QueueRecord& queue, const QueueMove& move) {
+void ReplicatedCatalog::MoveCommands::begin(QueueRecord& queue, const QueueMove& move) {
   const bool adds_copy = move.to && !queue.definition.has_copy_on(move.to);
   if (queue.definition.has_members()) {
     MemberRoles roles(queue.definition);
@@ -38,7 +38,7 @@ void Catalog::MoveCommands::begin(QueueRecord& queue, const QueueMove& move) {
   Assigner(catalog_, changes_).apply(queue, std::move(assignment));
 }
 
-void Catalog::MoveCommands::cancel(QueueRecord& queue) {
+void ReplicatedCatalog::MoveCommands::cancel(QueueRecord& queue) {
   if (queue.definition.has_members()) {
     MemberRoles roles(queue.definition);
     roles.cancel_move();
@@ -58,7 +58,7 @@ void Catalog::MoveCommands::cancel(QueueRecord& queue) {
   assigner.reassign(queue);
 }
 
-void Catalog::MoveCommands::cancel_where(const std::function<bool(const QueueMove&)>& matches) {
+void ReplicatedCatalog::MoveCommands::cancel_where(const std::function<bool(const QueueMove&)>& matches) {
   const Topology& topology = catalog_.topology_;
   const auto is_cancelled = [&](const QueueRecord& queue) {
     return queue.definition.move.to && matches(queue.definition.move);
@@ -66,7 +66,7 @@ void Catalog::MoveCommands::cancel_where(const std::function<bool(const QueueMov
   for (QueueRecord* queue : topology.oldest_queues(topology.record_count(), is_cancelled)) cancel(*queue);
 }
 
-CheckError Catalog::MoveCommands::execute(const StartRebalance& command) {
+CheckError ReplicatedCatalog::MoveCommands::execute(const StartRebalance& command) {
   RebalanceDefinition& rebalance = catalog_.rebalance_;
   if (rebalance.is_running() && rebalance.scope == command.scope) return {};
   if (rebalance.is_running())
@@ -82,7 +82,7 @@ CheckError Catalog::MoveCommands::execute(const StartRebalance& command) {
   return {};
 }
 
-CheckError Catalog::MoveCommands::execute(const EndRebalance& command) {
+CheckError ReplicatedCatalog::MoveCommands::execute(const EndRebalance& command) {
   using State = RebalanceDefinition::State;
   RebalanceDefinition& rebalance = catalog_.rebalance_;
   const bool is_cancelled = !command.finished;

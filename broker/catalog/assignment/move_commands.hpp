@@ -1,17 +1,17 @@
-// Catalog commands that begin and cancel moves of queues, and record a rebalance. moves.hpp has the rules.
+// ReplicatedCatalog commands that begin and cancel moves of queues, and record a rebalance. moves.hpp has the rules.
 #pragma once
 
 #include <functional>
 
-#include "broker/catalog/catalog.hpp"
+#include "broker/catalog/replicated_catalog.hpp"
 #include "broker/catalog/checks.hpp"
 
 namespace warren::broker {
 
 // Lives for one command. An error changes nothing.
-class Catalog::MoveCommands {
+class ReplicatedCatalog::MoveCommands {
  public:
-  MoveCommands(Catalog& catalog, Changes& changes) : catalog_(catalog), changes_(changes) {}
+  MoveCommands(ReplicatedCatalog& catalog, Changes& changes) : catalog_(catalog), changes_(changes) {}
 
   CheckError execute(const MoveQueue& command);
   CheckError execute(const StartRebalance& command);
@@ -25,7 +25,7 @@ class Catalog::MoveCommands {
   // The queue keeps the copies that it had before, as far as it still has them.
   void cancel(QueueRecord& queue);
 
-  Catalog& catalog_;
+  ReplicatedCatalog& catalog_;
   Changes& changes_;
 };
 

@@ -11,7 +11,7 @@ namespace {
 
 // The three functions below return the end of the sentence "cannot move queue ...: ", or an empty text.
 
-std::string obstacle_of_queue(const Catalog& catalog, const QueueDefinition& queue) {
+std::string obstacle_of_queue(const ReplicatedCatalog& catalog, const QueueDefinition& queue) {
   if (queue.exclusive()) return "it is exclusive, and stays on the node of its connection";
   if (queue.has_members() && are_members_suspended(catalog))
     return "its members cannot change until a majority of the nodes has rejoined";
@@ -20,7 +20,7 @@ std::string obstacle_of_queue(const Catalog& catalog, const QueueDefinition& que
   return {};
 }
 
-std::string obstacle_of_destination(const Catalog& catalog, const QueueDefinition& queue, NodeId to) {
+std::string obstacle_of_destination(const ReplicatedCatalog& catalog, const QueueDefinition& queue, NodeId to) {
   const NodeDefinition* node = catalog.node(to);
   if (node == nullptr) return "the destination is not a member of the cluster";
   const std::string subject = "node " + node->name;
@@ -35,7 +35,7 @@ std::string obstacle_of_destination(const Catalog& catalog, const QueueDefinitio
   return {};
 }
 
-std::string obstacle_of_roles(const Catalog& catalog, const QueueDefinition& queue, const QueueMove& move) {
+std::string obstacle_of_roles(const ReplicatedCatalog& catalog, const QueueDefinition& queue, const QueueMove& move) {
   const bool adds_copy = move.to && !queue.has_copy_on(move.to);
   if (move.from && (move.from == move.to || !queue.has_copy_on(move.from)))
     return "the source node must hold a replica and differ from the destination";
@@ -50,12 +50,12 @@ std::string obstacle_of_roles(const Catalog& catalog, const QueueDefinition& que
 
 }  // namespace
 
-bool has_fixed_nodes(const Catalog& catalog, const QueueDefinition& queue) {
+bool has_fixed_nodes(const ReplicatedCatalog& catalog, const QueueDefinition& queue) {
   if (!catalog.has_mirror_policy(queue.ref.id)) return false;
   return mirror_spec(catalog, catalog.policy_of(queue.ref.id).get()).mode != MirrorSpec::Mode::exactly;
 }
 
-CheckError check_move(const Catalog& catalog, const QueueDefinition& queue, const QueueMove& move) {
+CheckError check_move(const ReplicatedCatalog& catalog, const QueueDefinition& queue, const QueueMove& move) {
   std::string obstacle = obstacle_of_queue(catalog, queue);
   if (obstacle.empty() && move.to) obstacle = obstacle_of_destination(catalog, queue, move.to);
   if (obstacle.empty()) obstacle = obstacle_of_roles(catalog, queue, move);
@@ -69,7 +69,7 @@ bool may_have_lost_messages(const QueueDefinition& queue, NodeId node) {
   return (copy != nullptr && !copy->stamp) || contains(queue.retained->awaited, node);
 }
 
-bool needs_node(const Catalog& catalog, const QueueDefinition& queue, NodeId node) {
+bool needs_node(const ReplicatedCatalog& catalog, const QueueDefinition& queue, NodeId node) {
   if (may_have_lost_messages(queue, node)) return true;
   if (queue.exclusive() || !queue.has_copy_on(node)) return false;
   if (queue.has_members()) return true;
@@ -78,7 +78,7 @@ bool needs_node(const Catalog& catalog, const QueueDefinition& queue, NodeId nod
   return queue.move.from == node || !catalog.node_running(queue.owner);
 }
 
-CheckError check_dispensable(const Catalog& catalog, const NodeDefinition& node) {
+CheckError check_dispensable(const ReplicatedCatalog& catalog, const NodeDefinition& node) {
   std::size_t others = 0;
   std::size_t running = 0;
   bool has_disc_node = false;

@@ -1,4 +1,4 @@
-// Catalog commands about the owner and the mirrors of a queue.
+// ReplicatedCatalog commands about the owner and the mirrors of a queue.
 #include <utility>
 
 #include "base/features.hpp"
@@ -7,7 +7,7 @@
 
 namespace warren::broker {
 // No effect if the proposal refers to older mirrors, or to a node that is no longer a mirror.
-Catalog::ApplyResult Catalog::execute(const SetInSync& command) {
+ReplicatedCatalog::ApplyResult ReplicatedCatalog::execute(const SetInSync& command) {
   CatalogChanges applied;
   QueueRecord* queue = topology_.queue(command.queue);
   if (queue == nullptr) return applied;
@@ -35,7 +35,7 @@ Catalog::ApplyResult Catalog::execute(const SetInSync& command) {
 }
 
 // No effect if the proposal refers to older mirrors: the replacement of a released copy may have failed since.
-Catalog::ApplyResult Catalog::execute(const SetRetained& command) {
+ReplicatedCatalog::ApplyResult ReplicatedCatalog::execute(const SetRetained& command) {
   CatalogChanges applied;
   QueueRecord* queue = topology_.queue(command.queue.id);
   if (queue != nullptr && queue->definition.mirrors_version == command.mirrors_version)
@@ -43,7 +43,7 @@ Catalog::ApplyResult Catalog::execute(const SetRetained& command) {
   return applied;
 }
 
-Catalog::ApplyResult Catalog::execute(const TransferOwner& command) {
+ReplicatedCatalog::ApplyResult ReplicatedCatalog::execute(const TransferOwner& command) {
   CatalogChanges applied;
   QueueRecord* queue = topology_.queue(command.queue);
   if (queue == nullptr) return ClientError{amqp::ReplyCode::not_found, "the queue no longer exists"};
@@ -74,7 +74,7 @@ Catalog::ApplyResult Catalog::execute(const TransferOwner& command) {
   return applied;
 }
 
-Catalog::ApplyResult Catalog::execute(const SyncMirrors& command) {
+ReplicatedCatalog::ApplyResult ReplicatedCatalog::execute(const SyncMirrors& command) {
   CatalogChanges applied;
   QueueRecord* queue = topology_.queue(command.queue);
   if (queue == nullptr) return ClientError{amqp::ReplyCode::not_found, "the queue no longer exists"};

@@ -16,7 +16,7 @@ namespace {
 
 ClientError queue_deleted() { return {amqp::ReplyCode::not_found, "the queue no longer exists"}; }
 
-std::size_t partitions_on(const Catalog& catalog, const QueueDefinition& first, NodeId node) {
+std::size_t partitions_on(const ReplicatedCatalog& catalog, const QueueDefinition& first, NodeId node) {
   std::size_t count = 0;
   for_each_partition(catalog, first, [&](const QueueDefinition& one) { count += one.owner == node ? 1 : 0; });
   return count;
@@ -31,7 +31,7 @@ std::size_t existing_partitions(const QueueDefinition& first) {
 
 // ---- the number of partitions ----
 
-CheckError Catalog::PartitionCommands::execute(const SetPartitions& command) {
+CheckError ReplicatedCatalog::PartitionCommands::execute(const SetPartitions& command) {
   QueueRecord* queue = topology_.queue(command.queue);
   if (queue == nullptr || queue->definition.is_hidden()) return queue_deleted();
   if (command.count == 0 || command.count > kPartitionsMax)
@@ -47,7 +47,7 @@ CheckError Catalog::PartitionCommands::execute(const SetPartitions& command) {
   return {};
 }
 
-void Catalog::PartitionCommands::on_declared(QueueRecord& queue, const QueueDefinition& declared) {
+void ReplicatedCatalog::PartitionCommands::on_declared(QueueRecord& queue, const QueueDefinition& declared) {
   std::size_t count = declared.partitioning->count;
   const PartitionNumber of_policy = count_of_policy(queue);
   if (count == 0) count = partition_count(queue.definition.arguments.find(kPartitionsArgument));
@@ -58,7 +58,7 @@ void Catalog::PartitionCommands::on_declared(QueueRecord& queue, const QueueDefi
   queue.definition.partitioning.edit().policy_count = of_policy;
 }
 
-PartitionNumber Catalog::PartitionCommands::count_of_policy(const QueueRecord& queue) const {
+PartitionNumber ReplicatedCatalog::PartitionCommands::count_of_policy(const QueueRecord& queue) const {
   const QueueDefinition& definition = queue.definition;
   if (!catalog_.policies_of(definition.vhost).sets_partitions()) return 0;
   const EffectivePolicy* policy = catalog_.policy_of(queue);
@@ -68,7 +68,7 @@ PartitionNumber Catalog::PartitionCommands::count_of_policy(const QueueRecord& q
              : partition_count(policy->settings.find(kPartitionsKey));
 }
 
-void Catalog::PartitionCommands::apply_policy(QueueRecord& queue, bool is_vhost_full) {
+void ReplicatedCatalog::PartitionCommands::apply_policy(QueueRecord& queue, bool is_vhost_full) {
   if (queue.definition.is_hidden()) return;
   const PartitionNumber count = count_of_policy(queue);
   if (count == queue.definition.partitioning->policy_count) return;
@@ -78,7 +78,7 @@ void Catalog::PartitionCommands::apply_policy(QueueRecord& queue, bool is_vhost_
   changes_.push_back(PartitionsChanged{queue.definition.ref.id});
 }
 
-void Catalog::PartitionCommands::resize(QueueRecord& queue, std::size_t count, bool is_empty) {
+void ReplicatedCatalog::PartitionCommands::resize(QueueRecord& queue, std::size_t count, bool is_empty) {
   // A policy cannot be refused, so it gives a queue as many partitions as the vhost's limit allows.
   const std::size_t room = std::min<std::size_t>(queue_room(catalog_, queue.definition.vhost), kPartitionsMax);
   count = std::min(count, existing_partitions(queue.definition) + room);
@@ -98,7 +98,7 @@ void Catalog::PartitionCommands::resize(QueueRecord& queue, std::size_t count, b
   changes_.push_back(PartitionsChanged{state.first});
 }
 
-void Catalog::PartitionCommands::add_partition(QueueRecord& first) {
+void ReplicatedCatalog::PartitionCommands::add_partition(QueueRecord& first) {
   const QueueDefinition& model = first.definition;
   std::vector<QueueId>& partitions = first.definition.partitioning.edit().partitions;
   QueueDefinition added;
@@ -122,13 +122,13 @@ void Catalog::PartitionCommands::add_partition(QueueRecord& first) {
 
 // ---- slots ----
 
-void Catalog::PartitionCommands::set_slots(QueueRecord& first, SlotMap slots) {
+void ReplicatedCatalog::PartitionCommands::set_slots(QueueRecord& first, SlotMap slots) {
   if (slots == *first.definition.partitioning->slots) return;
   first.definition.partitioning.edit().slots = std::make_shared<const SlotMap>(std::move(slots));
   changes_.push_back(PartitionsChanged{first.definition.ref.id});
 }
 
-CheckError Catalog::PartitionCommands::execute(const MoveSlots& command) {
+CheckError ReplicatedCatalog::PartitionCommands::execute(const MoveSlots& command) {
   QueueRecord* queue = topology_.queue(command.queue);
   if (queue == nullptr || queue->definition.partitioning->slots == nullptr) return queue_deleted();
   const Partitioning& state = *queue->definition.partitioning;
@@ -144,7 +144,7 @@ CheckError Catalog::PartitionCommands::execute(const MoveSlots& command) {
   return {};
 }
 
-CheckError Catalog::PartitionCommands::execute(const EndHandOver& command) {
+CheckError ReplicatedCatalog::PartitionCommands::execute(const EndHandOver& command) {
   const QueueDefinition* source = catalog_.queue(command.source.id);
   if (source == nullptr) return {};
   const NodeDefinition* owner = catalog_.node(source->owner);
@@ -159,7 +159,7 @@ CheckError Catalog::PartitionCommands::execute(const EndHandOver& command) {
 
 // ---- deletion ----
 
-CheckError Catalog::PartitionCommands::execute(const VetoDeletion& command) {
+CheckError ReplicatedCatalog::PartitionCommands::execute(const VetoDeletion& command) {
   const QueueDefinition* partition = catalog_.queue(command.partition.id);
   QueueRecord* first = partition == nullptr ? nullptr : topology_.queue(partition->partitioning->first);
   if (first == nullptr) return {};
@@ -170,7 +170,7 @@ CheckError Catalog::PartitionCommands::execute(const VetoDeletion& command) {
 
 // ---- owners ----
 
-NodeId Catalog::PartitionCommands::choose_owner(const QueueDefinition& first) const {
+NodeId ReplicatedCatalog::PartitionCommands::choose_owner(const QueueDefinition& first) const {
   std::vector<std::size_t> owned(catalog_.nodes_.size());
   for_each_partition(catalog_, first, [&](const QueueDefinition& one) {
     for (std::size_t i = 0; i < owned.size(); ++i) owned[i] += catalog_.nodes_[i]->id == one.owner ? 1 : 0;
@@ -187,7 +187,7 @@ NodeId Catalog::PartitionCommands::choose_owner(const QueueDefinition& first) co
   return best ? std::get<NodeId>(*best) : NodeId();
 }
 
-void Catalog::PartitionCommands::replace_lost(NodeId node) {
+void ReplicatedCatalog::PartitionCommands::replace_lost(NodeId node) {
   if (topology_.partitioned_queues().empty()) return;
   const auto is_lost = [node](const QueueRecord& one) {
     return one.definition.is_partition() && one.definition.owner == node;

@@ -1,8 +1,8 @@
-// Catalog commands that partition queues, move their slots, and place their partitions
+// ReplicatedCatalog commands that partition queues, move their slots, and place their partitions
 // (docs/internals/slot-hand-over.md).
 #pragma once
 
-#include "broker/catalog/catalog.hpp"
+#include "broker/catalog/replicated_catalog.hpp"
 #include "broker/catalog/checks.hpp"
 
 namespace warren::broker {
@@ -12,9 +12,9 @@ namespace warren::broker {
 // messages can still be consumed.
 //
 // Lives for one command. An error changes nothing.
-class Catalog::PartitionCommands {
+class ReplicatedCatalog::PartitionCommands {
  public:
-  PartitionCommands(Catalog& catalog, Changes& changes)
+  PartitionCommands(ReplicatedCatalog& catalog, Changes& changes)
       : catalog_(catalog), topology_(catalog.topology_), changes_(changes) {}
 
   CheckError execute(const SetPartitions& command);
@@ -42,7 +42,7 @@ class Catalog::PartitionCommands {
   NodeId choose_owner(const QueueDefinition& first) const;
   void set_slots(QueueRecord& first, SlotMap slots);
 
-  Catalog& catalog_;
+  ReplicatedCatalog& catalog_;
   Topology& topology_;
   Changes& changes_;
 };

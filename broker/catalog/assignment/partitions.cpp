@@ -39,7 +39,7 @@ FeatureLevel rules_for_declared(const QueueDefinition& declared, FeatureLevel le
   return declared.partitioning->count != 0 && level >= kImportedPartitions.level ? kFirstFeatureLevel : level;
 }
 
-const QueueDefinition& partition_at(const Catalog& catalog, const QueueDefinition& first, std::size_t number) {
+const QueueDefinition& partition_at(const ReplicatedCatalog& catalog, const QueueDefinition& first, std::size_t number) {
   const std::vector<QueueId>& partitions = first.partitioning->partitions;
   const QueueDefinition* found = number < partitions.size() ? catalog.queue(partitions[number]) : nullptr;
   return found == nullptr ? first : *found;
@@ -65,7 +65,7 @@ const QueueDefinition& current_partition(const Catalog& catalog, const QueueDefi
   return slot ? choose_partition(catalog, *first, slot, 0) : queue;
 }
 
-std::uint64_t agreement_fingerprint(const Catalog& catalog, const QueueDefinition& first) {
+std::uint64_t agreement_fingerprint(const ReplicatedCatalog& catalog, const QueueDefinition& first) {
   std::uint64_t hash = hash_number(first.partitioning->vetoes + 1);
   for_each_partition(catalog, first, [&](const QueueDefinition& partition) {
     const NodeDefinition* owner = catalog.node(partition.owner);
@@ -75,7 +75,7 @@ std::uint64_t agreement_fingerprint(const Catalog& catalog, const QueueDefinitio
   return hash | 1;
 }
 
-void add_partition_settings(const Catalog& catalog, const QueueDefinition& partition, QueueSettings& settings) {
+void add_partition_settings(const ReplicatedCatalog& catalog, const QueueDefinition& partition, QueueSettings& settings) {
   settings.expires_ms.reset();
   const QueueDefinition* first = catalog.queue(partition.partitioning->first);
   if (first == nullptr) return;

@@ -20,14 +20,14 @@ FeatureLevel rules_for_declared(const QueueDefinition& declared, FeatureLevel le
 // Calls visit(const QueueDefinition&) by number, also for retired partitions. For an ordinary queue or a hidden
 // partition it visits only that.
 template <class Visit>
-void for_each_partition(const Catalog& catalog, const QueueDefinition& first, Visit&& visit) {
+void for_each_partition(const ReplicatedCatalog& catalog, const QueueDefinition& first, Visit&& visit) {
   if (first.partitioning->partitions.empty()) return visit(first);
   for (const QueueId id : first.partitioning->partitions)
     if (const QueueDefinition* partition = catalog.queue(id)) visit(*partition);
 }
 
 // Returns the partition with this number, or `first` if there is none.
-const QueueDefinition& partition_at(const Catalog& catalog, const QueueDefinition& first, std::size_t number);
+const QueueDefinition& partition_at(const ReplicatedCatalog& catalog, const QueueDefinition& first, std::size_t number);
 
 // Returns the partition for a message with this slot, or `queue` if that is not partitioned. A message without a slot
 // goes to the first partition from number `turn` on whose owner is reachable.
@@ -39,9 +39,9 @@ const QueueDefinition& current_partition(const Catalog& catalog, const QueueDefi
 
 // Returns a hash of all that ends the agreement of a partition to the deletion of its queue: a veto, a new epoch, or a
 // new process of its owner. A further partition changes it too. Never zero. Requires: `first` is partition 0.
-std::uint64_t agreement_fingerprint(const Catalog& catalog, const QueueDefinition& first);
+std::uint64_t agreement_fingerprint(const ReplicatedCatalog& catalog, const QueueDefinition& first);
 
 // Adds the role of a partition to its settings.
-void add_partition_settings(const Catalog& catalog, const QueueDefinition& partition, QueueSettings& settings);
+void add_partition_settings(const ReplicatedCatalog& catalog, const QueueDefinition& partition, QueueSettings& settings);
 
 }  // namespace warren::broker

@@ -5,11 +5,11 @@
 #include <map>
 #include <string_view>
 
-#include "broker/catalog/catalog.hpp"
+#include "broker/catalog/replicated_catalog.hpp"
 
 namespace warren::broker {
 
-void order_by_zones(const Catalog& catalog, NodeId owner, std::span<const NodeId> mirrors,
+void order_by_zones(const ReplicatedCatalog& catalog, NodeId owner, std::span<const NodeId> mirrors,
                     std::span<NodeId> candidates) {
   if (std::ranges::all_of(candidates, [&](NodeId node) { return catalog.node(node)->zone.empty(); })) return;
   std::map<std::string_view, std::size_t> copies;  // by zone

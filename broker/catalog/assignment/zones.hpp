@@ -7,7 +7,7 @@
 
 namespace warren::broker {
 
-class Catalog;
+class ReplicatedCatalog;
 
 // A node without a zone shares none with another node.
 inline bool are_in_one_zone(const NodeDefinition& one, const NodeDefinition& other) {
@@ -16,7 +16,7 @@ inline bool are_in_one_zone(const NodeDefinition& one, const NodeDefinition& oth
 
 // Sorts the candidates for further copies of a queue, so that each is from a zone with the fewest copies so far. Equal
 // ones keep their order. Requires: the catalog has the candidates.
-void order_by_zones(const Catalog& catalog, NodeId owner, std::span<const NodeId> mirrors,
+void order_by_zones(const ReplicatedCatalog& catalog, NodeId owner, std::span<const NodeId> mirrors,
                     std::span<NodeId> candidates);
 
 }  // namespace warren::broker

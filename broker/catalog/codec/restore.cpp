@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/check.hpp"
-#include "broker/catalog/catalog.hpp"
+#include "broker/catalog/replicated_catalog.hpp"
 #include "broker/catalog/codec/warnings.hpp"
 #include "broker/catalog/topology_commands.hpp"
 #include "broker/exchange/types.hpp"
@@ -21,9 +21,9 @@ std::string describe(std::uint64_t number, const BindingDefinition& fields) {
 }  // namespace
 
 // Restores the definitions one by one. Callers restore an object after those it refers to.
-class Catalog::Restorer {
+class ReplicatedCatalog::Restorer {
  public:
-  Restorer(Catalog& catalog, std::vector<std::string>& warnings) : catalog_(catalog), warnings_(warnings) {}
+  Restorer(ReplicatedCatalog& catalog, std::vector<std::string>& warnings) : catalog_(catalog), warnings_(warnings) {}
 
   void restore(NodeDefinition& node) {
     if (catalog_.find_node(node.name) != nullptr)
@@ -166,12 +166,12 @@ class Catalog::Restorer {
     return " skipped: its vhost, number " + std::to_string(vhost.value) + ", is missing";
   }
 
-  Catalog& catalog_;
+  ReplicatedCatalog& catalog_;
   std::vector<std::string>& warnings_;
   Changes changes_;
 };
 
-CatalogChanges Catalog::restore(Definitions definitions, std::vector<std::string>& warnings) {
+CatalogChanges ReplicatedCatalog::restore(Definitions definitions, std::vector<std::string>& warnings) {
   WARREN_CHECK(revision() == Revision() && tenants_.empty(), "restore() needs an empty catalog");
   counters_ = std::move(definitions.counters);
   cluster_name_ = std::move(definitions.cluster_name);

@@ -37,7 +37,7 @@ std::vector<QueueRecord*> queues_to_reassign(const Topology& topology, const Vho
 }  // namespace
 
 template <class Modify>
-void Catalog::PolicyCommands::change_policies(VhostRecord& vhost, Change change, const Modify& modify) {
+void ReplicatedCatalog::PolicyCommands::change_policies(VhostRecord& vhost, Change change, const Modify& modify) {
   const VhostId id = vhost.definition.id;
   const bool had_mirrors = vhost.policies.sets_mirrors();
   const bool had_partitions = vhost.policies.sets_partitions();
@@ -52,7 +52,7 @@ void Catalog::PolicyCommands::change_policies(VhostRecord& vhost, Change change,
   if (catalog_.node_count() > 1 && catalog_.queue_count(id) != 0) assigner.reassign_later(vhost.definition, QueueId(1));
 }
 
-CheckError Catalog::PolicyCommands::execute(const SetPolicy& command) {
+CheckError ReplicatedCatalog::PolicyCommands::execute(const SetPolicy& command) {
   VhostRecord* vhost = catalog_.tenants_.vhost(command.vhost);
   if (vhost == nullptr) return unknown_vhost(command.vhost);
   if (CheckError error = check_policy(command.policy)) return error;
@@ -74,7 +74,7 @@ CheckError Catalog::PolicyCommands::execute(const SetPolicy& command) {
   return {};
 }
 
-CheckError Catalog::PolicyCommands::execute(const ClearPolicy& command) {
+CheckError ReplicatedCatalog::PolicyCommands::execute(const ClearPolicy& command) {
   VhostRecord* vhost = catalog_.tenants_.vhost(command.vhost);
   if (vhost == nullptr) return unknown_vhost(command.vhost);
   change_policies(*vhost, PolicyCleared{vhost->definition.id, command.kind, command.name},
@@ -82,7 +82,7 @@ CheckError Catalog::PolicyCommands::execute(const ClearPolicy& command) {
   return {};
 }
 
-CheckError Catalog::PolicyCommands::execute(const ReassignMirrors& command) {
+CheckError ReplicatedCatalog::PolicyCommands::execute(const ReassignMirrors& command) {
   VhostRecord* record = catalog_.tenants_.vhost(command.vhost);
   if (record == nullptr || !command.from || record->definition.reassign_from != command.from) return {};
   VhostDefinition& vhost = record->definition;
@@ -102,7 +102,7 @@ CheckError Catalog::PolicyCommands::execute(const ReassignMirrors& command) {
   return {};
 }
 
-std::optional<Command> Catalog::next_reassignment(const VhostDefinition* vhost) const {
+std::optional<Command> ReplicatedCatalog::next_reassignment(const VhostDefinition* vhost) const {
   if (vhost == nullptr || !vhost->reassign_from) return std::nullopt;
   ReassignMirrors part{vhost->id, vhost->reassign_from, vhost->reassign_from};
   // Other nodes search even if this one knows the result.
@@ -121,38 +121,38 @@ std::optional<Command> Catalog::next_reassignment(const VhostDefinition* vhost) 
 
 // ---- lookups ----
 
-const PolicyDefinition* Catalog::find_policy(VhostId vhost, PolicyKind kind, std::string_view name) const {
+const PolicyDefinition* ReplicatedCatalog::find_policy(VhostId vhost, PolicyKind kind, std::string_view name) const {
   const VhostRecord* record = tenants_.vhost(vhost);
   return record == nullptr ? nullptr : record->policies.find(kind, name);
 }
 
-PolicyList& Catalog::policies_of(VhostId vhost) const { return tenants_.vhost(vhost)->policies; }
+PolicyList& ReplicatedCatalog::policies_of(VhostId vhost) const { return tenants_.vhost(vhost)->policies; }
 
-const EffectivePolicy* Catalog::policy_of(const QueueRecord& queue) const {
+const EffectivePolicy* ReplicatedCatalog::policy_of(const QueueRecord& queue) const {
   // A delayed queue has the policy of its exchange.
   const auto type = queue.definition.is_delayed() ? std::nullopt : std::optional(queue.definition.type);
   policies_of(queue.definition.vhost).update(queue.policy, queue.definition.name, type);
   return queue.policy.policy.get();
 }
 
-PolicyList::EffectivePolicyPtr Catalog::policy_of(QueueId queue) const {
+PolicyList::EffectivePolicyPtr ReplicatedCatalog::policy_of(QueueId queue) const {
   const QueueRecord* found = topology_.queue(queue);
   return found == nullptr || policy_of(*found) == nullptr ? nullptr : found->policy.policy;
 }
 
-PolicyList::EffectivePolicyPtr Catalog::policy_of(const Exchange& exchange) const {
+PolicyList::EffectivePolicyPtr ReplicatedCatalog::policy_of(const Exchange& exchange) const {
   policies_of(exchange.definition.vhost).update(exchange.policy, exchange.definition.name, std::nullopt);
   return exchange.policy.policy;
 }
 
-PolicyList::EffectivePolicyPtr Catalog::policy_for_queue(const QueueDefinition& wanted) const {
+PolicyList::EffectivePolicyPtr ReplicatedCatalog::policy_for_queue(const QueueDefinition& wanted) const {
   PolicyList::Match match;
   if (vhost(wanted.vhost) != nullptr) policies_of(wanted.vhost).update(match, wanted.name, wanted.type);
   return match.policy;
 }
 
 // The default exchange has no alternate exchange.
-const std::string* Catalog::alternate_of(const Exchange& exchange) const {
+const std::string* ReplicatedCatalog::alternate_of(const Exchange& exchange) const {
   const amqp::Value* name = exchange.definition.arguments.find(kAlternateExchange);
   if (name != nullptr && name->text() != nullptr) return name->text();
   if (exchange.is_default() || !policies_of(exchange.definition.vhost).sets_alternates()) return nullptr;

@@ -1,16 +1,16 @@
 // Commands about policies, and about the mirrors that they want.
 #pragma once
 
-#include "broker/catalog/catalog.hpp"
+#include "broker/catalog/replicated_catalog.hpp"
 #include "broker/catalog/checks.hpp"
 
 namespace warren::broker {
 
 // Lives for one command. A change of policies visits no queue: effective policies are found when they are needed, and
 // mirrors follow with ReassignMirrors.
-class Catalog::PolicyCommands {
+class ReplicatedCatalog::PolicyCommands {
  public:
-  PolicyCommands(Catalog& catalog, Changes& changes) : catalog_(catalog), changes_(changes) {}
+  PolicyCommands(ReplicatedCatalog& catalog, Changes& changes) : catalog_(catalog), changes_(changes) {}
 
   CheckError execute(const SetPolicy& command);
   CheckError execute(const ClearPolicy& command);
@@ -21,7 +21,7 @@ class Catalog::PolicyCommands {
   template <class Modify>
   void change_policies(VhostRecord& vhost, Change change, const Modify& modify);
 
-  Catalog& catalog_;
+  ReplicatedCatalog& catalog_;
   Changes& changes_;
 };
 

@@ -52,7 +52,7 @@ const ExchangeTypeInfo* routing_type_of(const ExchangeDefinition& exchange) {
   return is_delayed(exchange) ? &delayed_type(exchange.arguments) : find_exchange_type(exchange.type);
 }
 
-std::optional<std::int64_t> delayed_limit(const Catalog& catalog, const QueueDefinition& queue) {
+std::optional<std::int64_t> delayed_limit(const ReplicatedCatalog& catalog, const QueueDefinition& queue) {
   const PolicyList::EffectivePolicyPtr policy = catalog.policy_of(queue.ref.id);
   return delayed_limit(queue.arguments, policy == nullptr ? nullptr : &policy->settings);
 }

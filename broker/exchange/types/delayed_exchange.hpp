@@ -11,7 +11,7 @@
 
 namespace warren::broker {
 
-class Catalog;
+class ReplicatedCatalog;
 
 inline constexpr std::string_view kDelayedExchangeType = "x-delayed-message";
 
@@ -23,6 +23,6 @@ inline bool is_delayed(const ExchangeDefinition& exchange) { return exchange.typ
 const ExchangeTypeInfo* routing_type_of(const ExchangeDefinition& exchange);
 
 // Returns how many messages the hidden queue of a delayed exchange may hold; none: any number.
-std::optional<std::int64_t> delayed_limit(const Catalog& catalog, const QueueDefinition& queue);
+std::optional<std::int64_t> delayed_limit(const ReplicatedCatalog& catalog, const QueueDefinition& queue);
 
 }  // namespace warren::broker

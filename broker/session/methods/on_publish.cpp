@@ -204,7 +204,7 @@ void replace_for_delays(MethodContext& ctx, const MessageRef& for_delays, const 
 // two-node cluster, the owner still counts as available, because nobody can mark it as down yet.
 bool must_await_queue_end(const MethodContext& ctx, const RouteTargets& targets) {
   const Catalog& catalog = ctx.step.catalog;
-  if (catalog.ending().empty() || ctx.channel.mode != ChannelMode::confirming || !ctx.session.may_wait_for_cluster)
+  if (catalog.peers().empty() || ctx.channel.mode != ChannelMode::confirming || !ctx.session.may_wait_for_cluster)
     return false;
   const auto is_ending = [&](const QueueRef& ref) {
     const QueueDefinition* queue = catalog.queue(ref.id);

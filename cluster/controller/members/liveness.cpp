@@ -148,7 +148,7 @@ void Liveness::step(const Update&, const ClusterView& view, Instant now, StepEff
   find_lost_peers(view, now);
   review_refusals(view, now);
   if (view.stops_together()) return;
-  for (const broker::NodeDefinition& node : outages_.ended_nodes(view.catalog, now))
+  for (const broker::NodeDefinition& node : outages_.ended_nodes(view.catalog, view.partner(), now))
     if (view.is_leader() && !view.proposals.has_down_proposal(node.id))
       effects.propose({broker::NodeDown{node.id, node.incarnation}, node.id});
   // The detector has made its proposal before this node became the leader, and would repeat it only later.
@@ -217,29 +217,37 @@ void Liveness::find_lost_peers(const ClusterView& view, Instant now) {
 
 // ---- state ----
 
-AbsentPeers Liveness::absent_peers(const broker::Catalog& catalog, Instant now) const {
-  AbsentPeers absent;
+broker::PeerState::Observed Liveness::observe(const broker::NodeDefinition& node, Instant now) const {
+  using enum broker::PeerState::Observed;
+  Instant absent_ms = 0;
+  if (const auto since = out_of_step_since_.find(node.id); since != out_of_step_since_.end())
+    absent_ms = now - since->second;
+  if (detector_.is_unreachable(node.id)) absent_ms = std::max(absent_ms, now - unreachable_since_.at(node.id));
+  const bool is_silent = absent_ms >= Outages::kQuorumGrace_ms || outages_.was_replaced_long_ago(node, now);
+  const auto replaceable = replaceable_since_.find(node.id);
+  const bool is_failover_overdue =
+      is_silent && replaceable != replaceable_since_.end() && now >= replaceable->second + Outages::kQuorumGrace_ms;
+  const bool is_lost = node.running ? is_failover_overdue : outages_.seems_ended(node) || excluded_.contains(node.id);
+  if (absent_ms >= outages_.wait_limit_ms() || is_lost) return failed;
+  return is_silent ? unresponsive : responsive;
+}
+
+broker::PeerStates Liveness::peer_states(const broker::Catalog& catalog, Instant now) const {
+  using enum broker::PeerState::Committed;
+  broker::PeerStates peers;
   catalog.for_each_node([&](const broker::NodeDefinition& node) {
     if (node.id == self_) return;
+    const broker::PeerState unremarkable{node.id, node.running ? running : node.may_return ? down : ended};
+    broker::PeerState peer = unremarkable;
     const auto absence = absent_since_.find(node.id);
-    if (absence != absent_since_.end() && now >= absence->second + outages_.wait_limit_ms())
-      absent.overdue.push_back(node.id);
-    if (!node.running && !node.may_return) return;
-    Instant absent_ms = 0;
-    if (const auto since = out_of_step_since_.find(node.id); since != out_of_step_since_.end())
-      absent_ms = now - since->second;
-    if (detector_.is_unreachable(node.id)) absent_ms = std::max(absent_ms, now - unreachable_since_.at(node.id));
-    const bool is_unreachable =
-        node.running && (absent_ms >= Outages::kQuorumGrace_ms || outages_.was_replaced_long_ago(node, now));
-    const auto replaceable = replaceable_since_.find(node.id);
-    const bool is_failover_overdue = is_unreachable && replaceable != replaceable_since_.end() &&
-                                     now >= replaceable->second + Outages::kQuorumGrace_ms;
-    const bool is_lost = node.running ? is_failover_overdue : outages_.seems_ended(node) || excluded_.contains(node.id);
-    if (is_unreachable) absent.unreachable.push_back(node.id);
-    if (absent_ms >= outages_.wait_limit_ms() || is_lost) absent.given_up.push_back(node.id);
-    if (outages_.is_ending(node, now)) absent.ending.push_back(node.id);
+    peer.is_overdue = absence != absent_since_.end() && now >= absence->second + outages_.wait_limit_ms();
+    if (peer.committed != ended) {
+      peer.observed = observe(node, now);
+      peer.is_ending = outages_.is_ending(node, now);
+    }
+    if (peer != unremarkable) peers.push_back(peer);
   });
-  return absent;
+  return peers;
 }
 
 const NodeStatus* Liveness::status_of(NodeId node, const broker::Catalog& catalog) const {

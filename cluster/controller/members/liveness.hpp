@@ -12,7 +12,7 @@
 #include "cluster/controller/controller_effects.hpp"
 #include "cluster/controller/controller_inputs.hpp"
 #include "cluster/controller/identity.hpp"
-#include "cluster/controller/members/absent_peers.hpp"
+#include "broker/catalog/peer_state.hpp"
 #include "cluster/controller/members/outages.hpp"
 #include "cluster/controller/status/peer_statuses.hpp"
 
@@ -89,7 +89,7 @@ class Liveness {
   // Returns the peers that this node cannot use at present. The node decides this locally, so that no client waits
   // forever for a commit that needs a majority. A restarted peer counts as absent until the catalog lists its new
   // process.
-  AbsentPeers absent_peers(const broker::Catalog& catalog, Instant now) const;
+  broker::PeerStates peer_states(const broker::Catalog& catalog, Instant now) const;
   // The last status of a node; null if it is not running or not reachable.
   const NodeStatus* status_of(NodeId node, const broker::Catalog& catalog) const;
   // Union of the alarms of all other running nodes.
@@ -104,6 +104,8 @@ class Liveness {
   void find_out_of_step(const ClusterView& view, Instant now);
   void find_lost_peers(const ClusterView& view, Instant now);
   void review_refusals(const ClusterView& view, Instant now);
+  // Requires: the node is running, or may return.
+  broker::PeerState::Observed observe(const broker::NodeDefinition& node, Instant now) const;
 
   NodeId self_;
   FailureDetector detector_;

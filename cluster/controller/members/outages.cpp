@@ -58,14 +58,14 @@ bool Outages::was_replaced_long_ago(const broker::NodeDefinition& node, Instant 
   return is_replaced(node) && now >= replacements_.at(node.id).since + kQuorumGrace_ms;
 }
 
-std::vector<broker::NodeDefinition> Outages::ended_nodes(const broker::Catalog& catalog, Instant now) {
+std::vector<broker::NodeDefinition> Outages::ended_nodes(const broker::Catalog& catalog, NodeId partner, Instant now) {
   std::vector<broker::NodeDefinition> gone;
   std::erase_if(replacements_, [&](const auto& entry) { return catalog.node(entry.first) == nullptr; });
   std::erase_if(refusals_, [&](const auto& entry) { return catalog.node(entry.first) == nullptr; });
   for (auto& [node, refusal] : refusals_) refusal.has_lasted = now >= refusal.since + refused_for_ms_;
   // One of two nodes can mark its unresponsive peer as down only after most of the wait limit, so that time counts too.
   const auto is_absent = [&](const broker::NodeDefinition& node) {
-    return node.may_return || (catalog.node_count() == 2 && contains(catalog.unreachable(), node.id));
+    return node.may_return || (node.id == partner && catalog.peer(partner).is_missing());
   };
   std::erase_if(down_since_, [&](const auto& entry) {
     const broker::NodeDefinition* node = catalog.node(entry.first);

@@ -59,7 +59,8 @@ class Outages {
   bool was_replaced_long_ago(const broker::NodeDefinition& node, Instant now) const;
   // Returns the down nodes that the catalog still marks as `may_return`, but whose processes now count as ended. Call
   // it periodically, because it also updates which connection refusals have lasted long enough.
-  std::vector<broker::NodeDefinition> ended_nodes(const broker::Catalog& catalog, Instant now);
+  // `partner`: see find_partner().
+  std::vector<broker::NodeDefinition> ended_nodes(const broker::Catalog& catalog, NodeId partner, Instant now);
 
   // Records whether a majority of the voters and a disc member are reachable.
   void set_quorum(bool there, Instant now);

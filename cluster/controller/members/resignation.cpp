@@ -47,8 +47,8 @@ ResignationPlan plan_resignations(const ClusterView& view) {
   const NodeId leader = remaining_disc_voter(view);
   if (!leader) return {};
   // The ram node of a pair keeps its vote, and continues alone when the disc node has ended.
-  if (group.members().size() == 2 && staying.size() == 1 && staying.front() != leader && view.partner() != nullptr &&
-      group.find(staying.front())->kind == member_kind(broker::NodeKind::ram) && view.lets_ram_node_survive())
+  if (staying.size() == 1 && staying.front() != leader &&
+      view.shape().without(leader).outlook(staying.front()) == Outlook::ram_node_alone)
     return {};
   std::erase(stopping, leader);
   if (std::ranges::any_of(stopping, [&](NodeId node) { return view.catalog.node_running(node); })) return {leader};

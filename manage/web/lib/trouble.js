@@ -32,6 +32,7 @@ function alarmSentences(nodes) {
 export function troubleView({ nodes = [], has_majority: hasMajority = true }, unanswered, hasAdvice) {
   const faults = [
     ...stateSentences(nodes, "down", "down"),
+    ...stateSentences(nodes, "unresponsive", "unresponsive"),
     ...stateSentences(nodes, "not serving", "not serving clients"),
     ...(hasMajority ? [] : ["This node is not part of a majority, so definitions cannot be changed."]),
     ...alarmSentences(nodes),

@@ -35,9 +35,12 @@ export const badge = (label, tone = "") => m("span.badge", { class: tone }, text
 /** @param {string} colour */
 export const swatch = (colour) => m("svg[width=10][height=10][aria-hidden=true]", m("rect[width=10][height=10]", { fill: colour }));
 
+/** Whether no heartbeats arrive from the node. @param {{state: string}} member */
+export const isAbsent = ({ state }) => state === "down" || state === "unresponsive";
+
 /** @param {string} value */
 export function stateBadge(value) {
-  return badge(value, value === "running" ? "good" : ["down", "unreachable", "unavailable", "minority", "blocked"].includes(value) ? "critical" : "warning");
+  return badge(value, value === "running" ? "good" : ["down", "unresponsive", "unreachable", "unavailable", "minority", "blocked"].includes(value) ? "critical" : "warning");
 }
 
 /** @param {string} title @param {View[]} content */

@@ -5,7 +5,7 @@ import { get, path } from "../lib/api.js";
 import { count, text, time } from "../lib/format.js";
 import { inVhost, reasonOf, refresh } from "../lib/state.js";
 import { RemoteTable, table } from "../lib/table.js";
-import { badge, link, name, section, stateBadge } from "../lib/widgets.js";
+import { badge, isAbsent, link, name, section, stateBadge } from "../lib/widgets.js";
 import { clusterDrawing } from "./drawing.js";
 import { hasLeader, mirrorsOf, placeOf } from "./members.js";
 import { maintenanceButton } from "./nodes.js";
@@ -24,7 +24,7 @@ function memberView(member, leader) {
       m("h3", "Stopping this node ", stop.safe ? badge("safe", "good") : badge("not safe", "warning")),
       m("ul", stop.effects.map((effect) => m("li", effect))),
     ],
-    member.state !== "down" && maintenanceButton(member.name, member.state === "maintenance"));
+    !isAbsent(member) && maintenanceButton(member.name, member.state === "maintenance"));
 }
 
 /** @param {ClusterReport} report */
@@ -41,7 +41,7 @@ function linksView(members) {
     title: text(other.name),
     cell(member) {
       if (member === other) return "";
-      if (member.state === "down") return badge("unknown");
+      if (isAbsent(member)) return badge("unknown");
       return member.reaches.includes(other.name) ? badge("yes", "good") : badge("no", "critical");
     },
   });

@@ -2,6 +2,7 @@
 import m from "mithril";
 import { address } from "../lib/address.js";
 import { shortened, text } from "../lib/format.js";
+import { isAbsent } from "../lib/widgets.js";
 
 const BOX = { width: 176, height: 84 };
 const SPACING = 270; // between the centres of neighbours
@@ -22,8 +23,8 @@ function centres(nodes) {
 
 /** @param {Member} one @param {Member} other @returns {[string, string]} its style and its description */
 function linkState(one, other) {
-  const down = [one, other].find((member) => member.state === "down");
-  if (down) return ["unknown", `${down.name} is down`];
+  const down = [one, other].find(isAbsent);
+  if (down) return ["unknown", `${down.name} is ${down.state}`];
   const silent = [[one, other], [other, one]].filter(([receiver, sender]) => !receiver.reaches.includes(sender.name));
   if (silent.length === 0) return ["healthy", "healthy"];
   return ["broken", silent.map(([receiver, sender]) => `${receiver.name} is not receiving heartbeats from ${sender.name}`).join("; ")];
@@ -83,7 +84,7 @@ export function clusterDrawing({ nodes, leader }, places) {
     const [kind, description] = linkState(one, other);
     return m("path", { class: kind, d: `M${from.x} ${from.y}L${to.x} ${to.y}` }, m("title", text(`${one.name} and ${other.name}: ${description}`)));
   });
-  const arrows = pairs.filter(({ one, other }) => one.state !== "down" && other.state !== "down").map(({ one, other, from, to }) => {
+  const arrows = pairs.filter(({ one, other }) => !isAbsent(one) && !isAbsent(other)).map(({ one, other, from, to }) => {
     if (places.some((place) => place.node === one.name && place.mirrors.includes(other.name))) return arrow(from, to, "replicates");
     return one.state === "running" && places.some((place) => place.node === other.name) && arrow(from, to, "forwards");
   });

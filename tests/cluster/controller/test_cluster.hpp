@@ -65,7 +65,7 @@ class ControllerCluster {
       for (auto& one : nodes_) {
         if (one->frozen) continue;
         one->controller->tick(now);
-        one->catalog->set_given_up(one->controller->absent_peers(now).given_up);
+        one->catalog->set_peers(one->controller->peer_states(now));
       }
       run_until_idle();
     }

@@ -99,7 +99,7 @@ TEST_CASE("a silent node is given up at the wait limit, and until it is back") {
   ControllerCluster cluster;
   cluster.settings.wait_limit_ms = 5000;
   cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
-  const auto given_up = [&] { return cluster.node(1).controller->absent_peers(cluster.now).given_up; };
+  const auto given_up = [&] { return cluster.node(1).controller->peer_states(cluster.now).given_up; };
   cluster.node(3).disconnected = true;
   cluster.advance(5000);
   CHECK(given_up().empty());
@@ -119,7 +119,7 @@ TEST_CASE("being marked as up does not restart the wait for a node that stays si
   cluster.advance(4000);
   observer.on_node_up(NodeId(3), cluster.now);
   cluster.advance(2000);
-  CHECK(observer.absent_peers(cluster.now).given_up == std::vector{NodeId(3)});
+  CHECK(observer.peer_states(cluster.now).given_up == std::vector{NodeId(3)});
 }
 
 TEST_CASE("a node that has ended is not given up while the majority for its failover is only silent") {
@@ -129,10 +129,10 @@ TEST_CASE("a node that has ended is not given up while the majority for its fail
   cluster.node(2).disconnected = cluster.node(3).disconnected = true;
   observer.on_port_refused(NodeId(3), cluster.node(3).identity.incarnation, cluster.now);
   cluster.advance(5000);
-  CHECK(observer.absent_peers(cluster.now).given_up.empty());
+  CHECK(observer.peer_states(cluster.now).given_up.empty());
   observer.on_port_refused(NodeId(2), cluster.node(2).identity.incarnation, cluster.now);
   cluster.advance(2500);
-  CHECK(observer.absent_peers(cluster.now).given_up == std::vector{NodeId(2), NodeId(3)});
+  CHECK(observer.peer_states(cluster.now).given_up == std::vector{NodeId(2), NodeId(3)});
 }
 
 TEST_CASE("a shorter silence has no effect") {
@@ -155,7 +155,7 @@ TEST_CASE("a node that restarts without a majority becomes unavailable, also if 
   const std::uint64_t registered = cluster.node(1).identity.incarnation;
   observer.on_process_connected(NodeId(1), registered + 200, cluster.now);
   observer.on_port_refused(NodeId(1), registered + 100, cluster.now);
-  CHECK(observer.absent_peers(cluster.now + Outages::kQuorumGrace_ms).unreachable == std::vector{NodeId(1)});
+  CHECK(state_of(observer.peer_states(cluster.now + Outages::kQuorumGrace_ms), NodeId(1)).is_missing());
 }
 
 TEST_CASE("a node whose port has refused connections for a moment keeps its process, and is available again") {
@@ -171,7 +171,7 @@ TEST_CASE("a node whose port has refused connections for a moment keeps its proc
   cluster.advance(4000);
   CHECK(listed().running);
   for (const std::uint32_t at : {1u, 2u})
-    CHECK(cluster.node(at).controller->absent_peers(cluster.now) == AbsentPeers{});
+    CHECK(cluster.node(at).controller->peer_states(cluster.now) == broker::PeerStates{});
   // A later silence is no end either.
   cluster.node(3).disconnected = true;
   cluster.advance(3000);

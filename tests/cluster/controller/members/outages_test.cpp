@@ -30,39 +30,39 @@ TEST_CASE("the time for which one of two nodes has awaited its peer counts towar
   (void)world.catalog.apply(broker::AddNode{"n2", broker::NodeKind::disc, "h", 2});
   (void)world.catalog.apply(broker::NodeUp{kPeer, 6, "h", 2});
   world.catalog.set_unreachable({kPeer});
-  CHECK(world.outages.ended_nodes(world.catalog, 1000).empty());
+  CHECK(world.outages.ended_nodes(world.catalog, kPeer, 1000).empty());
   (void)world.catalog.apply(broker::NodeDown{kPeer, 6, false, true});
-  CHECK(world.outages.ended_nodes(world.catalog, 55'000).empty());
-  CHECK(world.outages.ended_nodes(world.catalog, 61'000).size() == 1);
+  CHECK(world.outages.ended_nodes(world.catalog, kPeer, 55'000).empty());
+  CHECK(world.outages.ended_nodes(world.catalog, kPeer, 61'000).size() == 1);
 }
 
 TEST_CASE("a process that may return counts as ended after the configured time") {
   OutagesFixture world;
-  CHECK(world.outages.ended_nodes(world.catalog, 1000).empty());
-  CHECK(world.outages.ended_nodes(world.catalog, 60'999).empty());
-  CHECK(world.outages.ended_nodes(world.catalog, 61'000).size() == 1);
+  CHECK(world.outages.ended_nodes(world.catalog, kPeer, 1000).empty());
+  CHECK(world.outages.ended_nodes(world.catalog, kPeer, 60'999).empty());
+  CHECK(world.outages.ended_nodes(world.catalog, kPeer, 61'000).size() == 1);
   (void)world.catalog.apply(broker::NodeUp{kNode, 5, "h", 1});
-  CHECK(world.outages.ended_nodes(world.catalog, 61'000).empty());
+  CHECK(world.outages.ended_nodes(world.catalog, kPeer, 61'000).empty());
   (void)world.catalog.apply(broker::NodeDown{kNode, 5, false, true});
-  CHECK(world.outages.ended_nodes(world.catalog, 62'000).empty());
+  CHECK(world.outages.ended_nodes(world.catalog, kPeer, 62'000).empty());
 }
 
 TEST_CASE("a process counts as ended when its port has refused connections for long enough") {
   OutagesFixture world;
   world.outages.on_port_refused(kNode, 4, 0);
-  CHECK(world.outages.ended_nodes(world.catalog, 1000).empty());
+  CHECK(world.outages.ended_nodes(world.catalog, kPeer, 1000).empty());
   world.outages.on_port_refused(kNode, 5, 1000);
-  CHECK(world.outages.ended_nodes(world.catalog, 1999).empty());
-  CHECK(world.outages.ended_nodes(world.catalog, 2000).size() == 1);
+  CHECK(world.outages.ended_nodes(world.catalog, kPeer, 1999).empty());
+  CHECK(world.outages.ended_nodes(world.catalog, kPeer, 2000).size() == 1);
 }
 
 TEST_CASE("a sign of life ends the guess that a process has ended") {
   OutagesFixture world;
   world.outages.on_port_refused(kNode, 5, 0);
-  REQUIRE(world.outages.ended_nodes(world.catalog, 1000).size() == 1);
+  REQUIRE(world.outages.ended_nodes(world.catalog, kPeer, 1000).size() == 1);
   SUBCASE("a message") { world.outages.on_sign_of_life(kNode); }
   SUBCASE("a connection") { world.outages.on_connected(kNode, 5, 5, 1000); }
-  CHECK(world.outages.ended_nodes(world.catalog, 1000).empty());
+  CHECK(world.outages.ended_nodes(world.catalog, kPeer, 1000).empty());
   CHECK_FALSE(world.outages.seems_ended(*world.catalog.node(kNode)));
 }
 

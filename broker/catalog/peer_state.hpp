@@ -1,0 +1,48 @@
+// What a node knows about another node (decision 33). Its controller determines this, and gives it to every shard.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <vector>
+
+#include "base/ids.hpp"
+
+namespace warren::broker {
+
+struct PeerState {
+  // What the cluster has committed.
+  enum class Committed : std::uint8_t {
+    running,
+    down,   // its replicated queues have failed over, but its process may return with the others
+    ended,  // its process is gone, and so are its transient queues
+  };
+  // What this node has observed. It needs no majority, so no client waits for a commit that cannot happen.
+  enum class Observed : std::uint8_t {
+    responsive,
+    unresponsive,  // it has not answered for a while
+    failed,        // its process seems to have ended, or the wait limit has passed
+  };
+
+  NodeId node;
+  Committed committed = Committed::running;
+  Observed observed = Observed::responsive;
+  bool is_ending = false;   // its process has just seemed to end, so its transient queues are about to be deleted
+  bool is_overdue = false;  // it has been absent for the wait limit, so clients stop waiting for its replicated queues
+
+  friend bool operator==(const PeerState&, const PeerState&) = default;
+
+  // Whether the catalog lists it as running, but elections and the majorities of queues must treat it as down.
+  bool is_missing() const { return committed == Committed::running && observed != Observed::responsive; }
+  // Whether clients and batches may still wait for it.
+  bool may_be_awaited() const { return observed != Observed::failed; }
+};
+
+// The peers about which a node has observed something, in order of their ids. All others are responsive.
+using PeerStates = std::vector<PeerState>;
+
+inline PeerState state_of(const PeerStates& peers, NodeId node) {
+  const auto found = std::ranges::find(peers, node, &PeerState::node);
+  return found == peers.end() ? PeerState{node} : *found;
+}
+
+}  // namespace warren::broker
