@@ -38,6 +38,7 @@ enum class LastingFault : std::uint8_t {
   listener_failed,
   import_failed,
   log_unwritable,
+  split_brain,
 };
 
 struct LogLine {

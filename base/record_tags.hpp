@@ -87,6 +87,7 @@ enum class RaftStateTag : std::uint8_t {
   definitions_seq = 68,  // number of the last definition write that the store contains
   divergent_queue = 69,  // a queue with messages of a discarded generation (shard/divergent/divergent_queue)
   registry = 70,         // a record of the registry (registry/store/record_writer)
+  baseline = 71,         // the definitions before this node continued alone (manage/definitions/discarded)
 };
 
 // Types of the registry's records: the first byte of a value in the store, and of a record in a snapshot.

@@ -48,6 +48,7 @@ manage_sources = files(
   'core/shard_query.cpp',
   'core/tool_operations.cpp',
   'definitions/definition_operations.cpp',
+  'definitions/discarded.cpp',
   'definitions/export.cpp',
   'definitions/import.cpp',
   'definitions/import_run.cpp',

@@ -64,6 +64,7 @@ server_control_sources = files(
   'definitions_files.cpp',
   'descriptor_limit.cpp',
   'disk/folder_checks.cpp',
+  'disk/small_files.cpp',
   'resources/heap_trimmer.cpp',
   'resources/host_resources.cpp',
   'http/api_handler.cpp',

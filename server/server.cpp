@@ -21,6 +21,7 @@
 #include "server/backup/backup_scheduler.hpp"
 #include "server/clocks.hpp"
 #include "server/definitions_files.hpp"
+#include "server/disk/small_files.hpp"
 #include "server/log.hpp"
 #include "server/membership/identity_file.hpp"
 #include "server/membership/local_discovery.hpp"
@@ -135,6 +136,7 @@ void Server::make_shards(shard::RecoveredNode recovered, ShardIndex shards) {
   for (const std::string& line : disk_->open_messages())
     log(fault_line(LastingFault::index_repaired, line, LogLevel::warning));
   for (const std::string& line : recovered.log) log({line, LogLevel::warning});
+  report_discarded_definitions(settings_.data_dir);
   std::vector<broker::Command> definitions;
   start_.has_founded = identity_.bootstraps && recovered.catalog_image->empty();
   if (start_.has_founded) {
@@ -177,6 +179,7 @@ shard::ShardSettings Server::shard_settings(ShardIndex shard, ShardIndex shards)
   of_shard.memory_high_watermark_bytes = limits.memory_high_watermark_bytes;
   of_shard.disk_free_limit_bytes = limits.disk_free_limit_bytes;
   of_shard.identity = identity_;
+  of_shard.data_directory = settings_.data_dir;
   of_shard.registry = settings_.registry;
   of_shard.registry.logins = settings_.session.logins;
   of_shard.registry.token_keys = secret_file_->in_use();

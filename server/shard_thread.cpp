@@ -13,6 +13,7 @@
 #include "base/shared_bytes.hpp"
 #include "manage/secret/random.hpp"
 #include "server/clocks.hpp"
+#include "server/disk/small_files.hpp"
 #include "server/event_loop.hpp"
 #include "server/log.hpp"
 #include "server/logins/login_backends.hpp"
@@ -223,6 +224,7 @@ void ShardThread::apply_effects(shard::ShardEffects& effects) {
   }
   // A node that is joining does not find itself in its catalog yet.
   disk_.set_clustered(shard_.catalog().node_count() > 1 || shard_.catalog().node(self_) == nullptr);
+  if (effects.saved_file) save_discarded_definitions(*effects.saved_file);
   // First, because what a client is sent must be in the WAL.
   for (SplicedBytes& write : effects.wal_writes)
     disk_.append(std::move(write), effects.wal_needs_sync, effects.wal_awaited_items);

@@ -9,6 +9,7 @@
 #include "base/check.hpp"
 #include "broker/catalog/codec/catalog_snapshot.hpp"
 #include "cluster/controller/cluster_shape.hpp"
+#include "shard/divergent/divergent_queue.hpp"
 #include "shard/sessions/close_reasons.hpp"
 
 namespace warren::shard {
@@ -347,8 +348,8 @@ bool CatalogReplica::start_before(const broker::CatalogImage& next) {
 }
 
 CatalogReplica::Former CatalogReplica::describe() const {
-  Former former{ownership_of(catalog_), {}, catalog_.counters().generations.ids,
-                cluster::find_partner(catalog_, self_)};
+  Former former{
+      ownership_of(catalog_), {}, catalog_.counters().generations.ids, cluster::find_partner(catalog_, self_)};
   catalog_.for_each_node([&](const broker::NodeDefinition& node) { former.nodes.push_back(node); });
   return former;
 }
@@ -362,7 +363,10 @@ CatalogActions CatalogReplica::replace(const broker::CatalogImage& image) {
   catalog_.reset();
   for (std::string& warning : image.restore(catalog_).warnings)
     actions.push_back(WriteLog{{std::move(warning), LogLevel::warning}});
+  const bool has_lost_changes = find_discarded_changes(replaced.former, catalog_.counters().generations).has_value();
   actions.push_back(std::move(replaced));
+  // Clients that reconnect declare their queues and bindings again. Those that stayed would publish into nothing.
+  if (has_lost_changes) actions.push_back(CloseSessions{kSplitLostReason});
   const broker::NodeDefinition* self = catalog_.node(self_);
   if (may_be_removed && self == nullptr) {
     kept_ = former.queues;

@@ -15,8 +15,8 @@
 #include "base/time.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "broker/catalog/codec/catalog_image.hpp"
-#include "broker/session/session_messages.hpp"
 #include "broker/catalog/peer_state.hpp"
+#include "broker/session/session_messages.hpp"
 #include "shard/queues/ownership.hpp"
 #include "shard/shard_settings.hpp"
 
@@ -48,7 +48,7 @@ struct KeepQueues {
   std::vector<broker::QueueDefinition> queues;
 };
 struct ApplyPolicies {
-  bool to_all = false;  // even to queues with an unchanged policy, as a ram node's manifest lacks most arguments
+  bool to_all = false;  // even to queues with an unchanged policy, as a ram node's manifest may lack arguments
 };
 // Transfers the queues that this node owns to other nodes, because this node is draining or refuses clients.
 struct TransferQueues {};
@@ -102,7 +102,7 @@ struct UpdatePartitions {
   std::vector<QueueId> queues;  // the first partition of each queue; some of the queues may have been deleted
 };
 
-// Closes all client connections, because this process has stopped serving clients.
+// Closes all client connections, because this process has stopped serving clients or has lost a split brain.
 struct CloseSessions {
   std::string reason;
 };

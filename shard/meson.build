@@ -63,6 +63,7 @@ shard_control_sources = files(
   'backup/survey.cpp',
   'control/catalog_changes.cpp',
   'control/registry_host.cpp',
+  'control/split_report.cpp',
   'delayed/clock_recorder.cpp',
   'divergent/divergent_messages.cpp',
   'divergent/divergent_queue.cpp',

@@ -116,7 +116,7 @@ void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
   now_ = now;
   router_.begin_step();
   publishers_.publisher().begin_step(settings_.thresholds.internal_publish_units());
-  shard_sender_.begin_step(now.instant_ms, catalog().standing());
+  shard_sender_.begin_step(now.instant_ms, catalog().counters().generations.current());
   queues_.begin_step(sessions_.begin_step(is_stopping_ || replica_.refuses_clients()), now);
   wal_tracker_.ensure_buffer();
   wal_tracker_.allow_direct_writes(own_alarms() == 0);
@@ -135,8 +135,17 @@ void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
   // A session that ends its step may send messages, and these may give other sessions more to do.
   do {
     while (publish_events() || route_all() || control_->run()) {}
-  } while (sessions_.end_steps() || publish_events());
+  } while (sessions_.end_steps() || publish_events() || report_use());
   collect_effects(effects);
+}
+
+bool Shard::report_use() {
+  if (!sessions_.take_served_user()) return false;
+  const std::uint64_t generation = catalog().counters().generations.current();
+  if (generation == used_generation_ || catalog().feature_level() < kUsedSideWins.level) return false;
+  used_generation_ = generation;
+  control_->report_use(generation);
+  return true;
 }
 
 bool Shard::publish_events() {

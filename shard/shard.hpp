@@ -138,6 +138,8 @@ class Shard final : private CatalogFollower {
   void deliver_behind_barriers(std::span<broker::AddressedCommand> commands);
   // Publishes pending client or node events to amq.rabbitmq.event. Returns whether there were any.
   bool publish_events();
+  // Tells the control plane, once for each generation, that a user was served. Returns whether it has done so now.
+  bool report_use();
   // Whether the InternalPublisher has waiting messages, and their queues can take more.
   bool may_publish_waiting() const;
   void deliver_session_events();
@@ -215,6 +217,7 @@ class Shard final : private CatalogFollower {
   broker::Router router_;
   Rng rng_;
   Now now_;
+  std::uint64_t used_generation_ = 0;  // the last one of report_use()
   bool is_stopping_ = false;
   PendingMessages pending_;
   CommandDelivery delivery_;

@@ -9,12 +9,12 @@
 
 #include "base/ids.hpp"
 #include "broker/catalog/codec/catalog_image.hpp"
+#include "broker/catalog/peer_state.hpp"
 #include "broker/catalog/situation.hpp"
 #include "broker/definitions/commands.hpp"
 #include "broker/queue/effects.hpp"
 #include "broker/session/connection_counts.hpp"
 #include "broker/session/session_messages.hpp"
-#include "broker/catalog/peer_state.hpp"
 #include "cluster/controller/status/space_status.hpp"
 #include "mirror/messages.hpp"
 #include "shard/divergent/divergent_queue.hpp"
@@ -67,6 +67,8 @@ struct ShardBatch {
   std::vector<DivergentQueue> divergent_queues = {};
   // Keys of DivergentQueue records that the controller shard may erase. Only within a node.
   std::vector<std::string> replayed_keys = {};
+  // See ControlPort::report_use(); zero: none. Only within a node.
+  std::uint64_t used_generation = 0;
   // HeldBatches::catalog_number() of the sender. Only within a node; zero between nodes.
   std::uint64_t catalog_number = 0;
 
@@ -74,7 +76,7 @@ struct ShardBatch {
     return catalog_image == nullptr && catalog_commands.empty() && replication.empty() && queue_commands.empty() &&
            session_events.empty() && history.empty() && session_messages.empty() && proposals.empty() &&
            credit_bytes == 0 && !catalog_applied && !peer_alarms && !unreachable && !peer_states && !standing &&
-           !sick_disks && !connections && !queue_sizes && replayed_keys.empty();
+           !sick_disks && !connections && !queue_sizes && replayed_keys.empty() && used_generation == 0;
   }
 };
 

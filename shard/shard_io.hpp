@@ -281,7 +281,14 @@ struct SendToPeer {
 // The I/O that the driver must perform after a step. Effects of one kind on one socket keep their order, and writes
 // come before a close. The driver appends to the WAL before anything else: whatever is sent to a client must be in the
 // WAL, though it may not be durable yet.
+struct SavedFile {
+  std::string path;
+  std::string contents;
+};
+
 struct ShardEffects {
+  // The driver must make this file durable before `wal_writes`, which erase the definitions that it contains.
+  std::optional<SavedFile> saved_file;
   // At most one write, to append to the WAL. Its first persist::kBatchHeaderBytes are reserved for the batch header.
   // Writes are numbered from 1; the driver reports WalDurable.
   std::vector<SplicedBytes> wal_writes;
@@ -332,6 +339,7 @@ struct ShardEffects {
     query_results.clear();
     registry_outputs.clear();
     snapshot.reset();
+    saved_file.reset();
     serving.reset();
     refuse_clients.reset();
     wal_writes.clear();

@@ -50,6 +50,7 @@ struct ShardSettings {
   std::shared_ptr<const broker::CatalogImage> catalog_image;
   std::vector<broker::Command> initial_commands;
   StorageSettings storage;
+  std::string data_directory = ".";            // only for the paths of ShardEffects::saved_file
   std::set<QueueId> suspended_queues;          // queues that an operator has suspended; see QueuePhase
   bool keeps_history = true;                   // keep past counter values, from which rates are computed
   std::vector<broker::RecoveredQueue> queues;  // recovered contents of this shard's queues

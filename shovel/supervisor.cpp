@@ -71,7 +71,8 @@ Conditions conditions_of(const cluster::Controller& controller, bool is_serving,
   const cluster::DetectorSettings& timeouts = view.detector.settings();
   Conditions conditions{
       .is_serving = is_serving && !view.is_shutting_down,
-      .is_cut_off = may_be_outvoted(view) || (has_majority_without_one(view.catalog, view.identity.self) && controller.may_be_replaced(now)),
+      .is_cut_off = may_be_outvoted(view) ||
+                    (has_majority_without_one(view.catalog, view.identity.self) && controller.may_be_replaced(now)),
       .has_leader = static_cast<bool>(view.raft.leader),
       .yields_within_ms =
           timeouts.down_after_ms + 2 * timeouts.heartbeat_ms + Supervisor::kConditionsEach_ms + kMargin_ms};
@@ -96,8 +97,8 @@ void Supervisor::set_conditions(const Conditions& conditions) {
   has_yielded_ = conditions.is_cut_off || (has_yielded_ && !conditions.has_leader);
   // A node that returns gets its links back from other ones. These learn of that at once, unless they were cut off a
   // moment before.
-  const bool has_returned =
-      !could_run_links && conditions.is_serving && !has_yielded_ && has_majority_without_one(environment_.catalog, self_);
+  const bool has_returned = !could_run_links && conditions.is_serving && !has_yielded_ &&
+                            has_majority_without_one(environment_.catalog, self_);
   if (has_returned || std::ranges::any_of(conditions.absent, is_new))
     starts_held_until_ = now + conditions.yields_within_ms;
   conditions_ = conditions;

@@ -5,6 +5,7 @@
 #include "broker/catalog/peer_state.hpp"
 #include "broker/catalog/replicated_catalog.hpp"
 #include "broker/catalog/situation.hpp"
+#include "broker/queue/route_basis.hpp"
 
 namespace warren::broker {
 
@@ -31,6 +32,13 @@ class Catalog : public ReplicatedCatalog {
   // announced.
   void set_standing(const Standing& standing);
   const Standing& standing() const { return standing_; }
+
+  // The basis of a route that is found in this catalog now.
+  RouteBasis route_basis(Instant now) const {
+    return standing_.is_stale(now) ? RouteBasis() : RouteBasis::current_in(counters().generations.current());
+  }
+  // Why this catalog lacks a queue of a route with that basis.
+  Absence explain_absence(RouteBasis route) const { return route.explain_absence(counters().generations.current()); }
 
  private:
   PeerStates peers_;

@@ -166,7 +166,8 @@ std::size_t queue_room(const ReplicatedCatalog& catalog, VhostId id) {
   return *vhost->limits.queues - std::min<std::size_t>(*vhost->limits.queues, catalog.limited_queue_count(id));
 }
 
-CheckError check_queue_room(const ReplicatedCatalog& catalog, VhostId id, std::size_t count, const std::string& action) {
+CheckError check_queue_room(const ReplicatedCatalog& catalog, VhostId id, std::size_t count,
+                            const std::string& action) {
   if (count <= queue_room(catalog, id)) return {};
   const VhostDefinition& vhost = *catalog.vhost(id);
   return precondition_failed("cannot " + action + ": queue limit in vhost " + quoted(vhost.name) + " (" +

@@ -76,7 +76,8 @@ CheckError check_vhost_metadata(const VhostMetadata& wanted);
 // The queues that the vhost's limit still allows; see ReplicatedCatalog::limited_queue_count().
 std::size_t queue_room(const ReplicatedCatalog& catalog, VhostId vhost);
 // The vhost has room for this many more. `action`: for the error text, after "cannot".
-CheckError check_queue_room(const ReplicatedCatalog& catalog, VhostId vhost, std::size_t count, const std::string& action);
+CheckError check_queue_room(const ReplicatedCatalog& catalog, VhostId vhost, std::size_t count,
+                            const std::string& action);
 // The vhost has room for the queue, with the partitions that its declaration asks for.
 CheckError check_queue_limit(const ReplicatedCatalog& catalog, const QueueDefinition& wanted);
 

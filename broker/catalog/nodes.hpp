@@ -1,8 +1,8 @@
 // Commands about the nodes of the cluster.
 #pragma once
 
-#include "broker/catalog/replicated_catalog.hpp"
 #include "broker/catalog/checks.hpp"
+#include "broker/catalog/replicated_catalog.hpp"
 
 namespace warren::broker {
 

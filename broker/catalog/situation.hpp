@@ -67,9 +67,15 @@ struct Standing {
   // Until this time on the node's clock, no client has been told of a declaration that this node lacks. It is a time
   // and not a flag, so that it also expires while the process is paused.
   Instant current_until = kNever;
-  bool is_stale_for_long = false;  // the definitions have not been known to be current for the wait limit
-  bool is_majority_lost = false;   // in a minority, and the missing voters are not expected back
+  bool is_stale_for_long = false;    // the definitions have not been known to be current for the wait limit
+  bool is_majority_lost = false;     // in a minority, and the missing voters are not expected back
   bool will_continue_alone = false;  // in a minority, and about to continue without the other node of its pair
+  // Until this time, no durable queue is deleted as unused or expired, because its clients may be unable to return or
+  // to declare it again. kNever while no disc node is alive.
+  Instant keeps_queues_until = 0;
+  // A node of the losing side of a split brain has not rejoined yet, so the queues do not know its clients and
+  // messages.
+  bool has_rejoining_peer = false;
 
   friend bool operator==(const Standing&, const Standing&) = default;
 

@@ -12,6 +12,7 @@
 #include "broker/catalog/assignment/partition_commands.hpp"
 #include "broker/catalog/assignment/partitions.hpp"
 #include "broker/catalog/delayed_commands.hpp"
+#include "broker/catalog/previous_release.hpp"
 #include "broker/exchange/types/delayed_exchange.hpp"
 
 namespace warren::broker {
@@ -172,18 +173,11 @@ CheckError ReplicatedCatalog::TopologyCommands::execute(const DeleteOwnedQueue& 
 void ReplicatedCatalog::TopologyCommands::delete_queue(QueueRecord& queue, bool is_conditional) {
   const QueueId id = queue.definition.ref.id;
   VhostDefinition& vhost = tenants_.vhost(queue.definition.vhost)->definition;
-  // A replicated queue counts even before any forced recovery, because that commits the end of its node's log, which
-  // the other side has never seen. After one, any queue may be the target of a replay.
-  const bool may_have_divergent = queue.definition.mirrors_version != 0 || !catalog_.counters_.generations.ids.empty();
-  const bool is_recorded = is_conditional && may_have_divergent && queue.definition.survives_restart() &&
-                           catalog_.feature_level() == kOldestPeerLevel;
+  const bool is_recorded =
+      is_conditional && previous_release::records_deletion_of(queue.definition, catalog_.counters_);
   std::size_t budget = limits::kRemovedPerCommandMax;
-  if (topology_.remove_within_budget(budget, queue, changes_) && is_recorded) {
-    std::vector<QueueId>& deleted = vhost.conditionally_deleted;
-    deleted.insert(std::ranges::upper_bound(deleted, id), id);
-    if (deleted.size() > VhostDefinition::kConditionallyDeletedMax) deleted.erase(deleted.begin());
-    changes_.push_back(ConditionalDeletionRecorded{vhost.id});
-  }
+  if (topology_.remove_within_budget(budget, queue, changes_) && is_recorded)
+    previous_release::record_deletion(id, vhost, changes_);
   topology_.delete_unused(changes_);
 }
 

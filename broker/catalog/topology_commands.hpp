@@ -1,8 +1,8 @@
 // Commands that create and delete vhosts, exchanges, queues and bindings.
 #pragma once
 
-#include "broker/catalog/replicated_catalog.hpp"
 #include "broker/catalog/checks.hpp"
+#include "broker/catalog/replicated_catalog.hpp"
 
 namespace warren::broker {
 
@@ -32,7 +32,7 @@ class ReplicatedCatalog::TopologyCommands {
  private:
   void add_exchange(ExchangeDefinition definition);
   // Removes as much of the queue as one command may. `is_conditional`: the deletion relies on the queue being empty or
-  // unused, which divergent messages on another node would disprove (VhostDefinition::conditionally_deleted).
+  // unused, which nodes of the previous release need to know (previous_release.hpp).
   void delete_queue(QueueRecord& queue, bool is_conditional);
 
   ReplicatedCatalog& catalog_;

@@ -91,16 +91,10 @@ struct VhostDefinition {
   VhostMetadata metadata = {};
   // The mirrors of the queues from this id on may not be those that the policies want (ReassignMirrors). None: all are.
   QueueId reassign_from = {};
-  // The queues that were deleted as empty or unused while another node may have held divergent messages for them
-  // (decision 24); ascending. If the list is full, all lower ids count too, which errs on the side of keeping messages.
+  // Only for nodes of the previous release (broker/catalog/previous_release.hpp); ascending.
   std::vector<QueueId> conditionally_deleted = {};
 
   static constexpr std::size_t kConditionallyDeletedMax = 256;
-  // Requires: the queue was deleted. A partitioned queue has the id of its partition 0.
-  bool was_deleted_conditionally(QueueId queue) const {
-    return std::ranges::binary_search(conditionally_deleted, queue) ||
-           (conditionally_deleted.size() == kConditionallyDeletedMax && queue < conditionally_deleted.front());
-  }
 };
 
 // None: no limit.
@@ -198,11 +192,10 @@ struct ExchangeDefinition {
 struct EpochHistory {
   // The last epoch whose messages another side of a partition may have delivered too; zero: none.
   Epoch contested = {};
-  // The next three show which messages another generation lacks. The epochs from which the last generations of this
-  // log began, oldest first, since the queue is mirrored.
-  std::vector<Epoch> fork_epochs = {};
-  Revision epoch_revision = {};    // at which the epoch began; zero for the first one
-  Revision reduced_revision = {};  // the last one at which the in-sync set lost a node within an epoch
+  // The last revision at which a command changed the owner, the epoch or the in-sync set; zero: none. A generation that
+  // has missed this change may continue from a replica that lacks messages (shard/divergent/divergent_queue).
+  Revision changed_revision = {};
+  std::vector<Epoch> fork_epochs = {};  // only for nodes of the previous release (broker/catalog/previous_release.hpp)
   friend bool operator==(const EpochHistory&, const EpochHistory&) = default;
 };
 
@@ -307,8 +300,8 @@ struct QueueDefinition {
   ShardIndex declared_on = 0;           // shard of the declaring session; the owner uses the same shard
   QueueType type = QueueType::classic;  // set by the declaration, and changed only by ConvertQueue
   bool syncing = false;                 // an operator has requested that mirrors get the old messages they lack
-  // `arguments` is incomplete, because the definition comes from the manifest of a ram node. Never so in the cluster's
-  // catalog.
+  // `arguments` is incomplete, because the definition comes from the manifest of a ram node that had no replica of the
+  // queue, or ran version 0.6.0 or older. Never so in the cluster's catalog.
   bool lacks_arguments = false;
   // Oldest first, without the owner. Only running nodes, unless the owner is down or the queue has members.
   std::vector<NodeId> mirrors = {};
@@ -404,7 +397,8 @@ struct GenerationStart {
   Epoch epoch = {};    // the highest one
   QueueId queue = {};  // the last id assigned up to `revision`
   std::uint64_t epoch_offset = 0;
-  Revision revision = {};  // the last one of the former generation
+  Revision revision = {};       // the last one of the former generation
+  bool is_from_backup = false;  // the founder's replicas may be older than its catalog says
   friend bool operator==(const GenerationStart&, const GenerationStart&) = default;
 
   template <class Self, class Visitor>
@@ -413,6 +407,7 @@ struct GenerationStart {
     visit.number(2, self.queue.value);
     visit.number(3, self.epoch_offset);
     visit.number(4, self.revision.value);
+    visit.flag(5, self.is_from_backup);
   }
 };
 
@@ -425,6 +420,8 @@ struct GenerationHistory {
   bool suspends_members = false;  // no majority of the nodes has run in this generation yet (are_members_suspended)
   friend bool operator==(const GenerationHistory&, const GenerationHistory&) = default;
 
+  // The log's own generation; zero for the one that the cluster began with.
+  std::uint64_t current() const { return ids.empty() ? 0 : ids.back(); }
   // Returns whether the log belongs to that generation or descends from it.
   bool contains(std::uint64_t id) const { return std::find(ids.begin(), ids.end(), id) != ids.end(); }
 };

@@ -96,6 +96,7 @@ struct QueueEffects {
   bool dead_letters_held = false;
   // Only for end_batch(): the shard's waiting dead messages use too much memory, and this queue has many of them.
   bool dead_backlog_full = false;
+  Instant is_kept_until = 0;  // the queue must not ask to be deleted as unused before this time
   Majority majority = Majority::not_needed;
   QueuePhase phase = QueuePhase::serving;
   // How long the queue waits for an unresponsive node.

@@ -16,6 +16,7 @@
 #include "base/ids.hpp"
 #include "base/limits.hpp"
 #include "broker/message.hpp"
+#include "broker/queue/route_basis.hpp"
 #include "broker/queue/services.hpp"
 #include "broker/queue/storage/position_set.hpp"
 
@@ -65,9 +66,7 @@ struct Enqueue {
   // The message must not bypass the WAL, because a removal that depends on it does not wait for its confirm: an ack in
   // the same transaction, or the removal of a dead letter from its source queue.
   bool needs_wal = false;
-  // The sending node's definitions may have been out of date. If the queue is gone, a new one may
-  // have taken its name and bindings before the client published, so the publish is nacked instead of confirmed.
-  bool has_stale_route = false;
+  RouteBasis route = {};
   // The remaining fields apply only to publishes that the resender has numbered (is_numbered()).
   bool starts = false;      // all earlier publishes of this producer have been answered
   bool is_awaited = false;  // a client waits for the confirm

@@ -21,7 +21,7 @@ class UnavailableQueue final : public Queue {
       if (const auto* request = std::get_if<Delete>(&addressed.command))
         on(*request, effects);
       else
-        reply_unreachable(messages_.ref(), addressed.command, effects.events);
+        reply_undeliverable(messages_.ref(), addressed.command, effects.events);
   }
   void end_batch(const Now& now, QueueEffects& effects) override { messages_.flush(now, effects); }
   void tick(const Now&, QueueEffects&) override {}

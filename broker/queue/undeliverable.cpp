@@ -31,11 +31,8 @@ struct UndeliverableCommandVisitor {
   std::vector<AddressedEvent>& out;
 
   void operator()(const Enqueue& enqueue) {
-    if (enqueue.sequence == 0) return;
-    if (enqueue.has_stale_route)
+    if (enqueue.sequence != 0)
       out.push_back({enqueue.publisher, PublishRejected{enqueue.channel, enqueue.sequence, enqueue.sequence}});
-    else
-      out.push_back({enqueue.publisher, PublishConfirmed{enqueue.channel, enqueue.sequence, enqueue.sequence}});
   }
   void operator()(const Consume& consume) {
     out.push_back(
@@ -83,14 +80,6 @@ void reply_undeliverable(QueueEvent& event, SessionRef receiver, std::vector<Add
 
 void reply_undeliverable(QueueRef queue, QueueCommand& command, std::vector<AddressedEvent>& session_events) {
   std::visit(UndeliverableCommandVisitor{queue, session_events}, command);
-}
-
-void reply_unreachable(QueueRef queue, QueueCommand& command, std::vector<AddressedEvent>& session_events) {
-  const auto* enqueue = std::get_if<Enqueue>(&command);
-  if (enqueue == nullptr) return reply_undeliverable(queue, command, session_events);
-  if (enqueue->sequence != 0)
-    session_events.push_back(
-        {enqueue->publisher, PublishRejected{enqueue->channel, enqueue->sequence, enqueue->sequence}});
 }
 
 bool refuse_publish(QueueId queue, Enqueue& publish, std::vector<AddressedEvent>& session_events,

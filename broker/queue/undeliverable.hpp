@@ -12,12 +12,8 @@ namespace warren::broker {
 // new consumer is cancelled. Other events are dropped.
 void reply_undeliverable(QueueEvent& event, SessionRef receiver, std::vector<AddressedCommand>& queue_commands);
 
-// Answers a command for a deleted queue. Publishes count as confirmed, as for every deleted queue.
+// Answers a command for a queue that is missing or cannot serve it. A publish is nacked.
 void reply_undeliverable(QueueRef queue, QueueCommand& command, std::vector<AddressedEvent>& session_events);
-
-// Answers a command for a queue whose owner is unreachable. Publishes are nacked; other commands are answered as for a
-// deleted queue.
-void reply_unreachable(QueueRef queue, QueueCommand& command, std::vector<AddressedEvent>& session_events);
 
 // Nacks a publish whose queue is unavailable, or records the loss if the publisher does not use confirms. Returns false
 // for a publish that the resender has numbered: it is only marked as refused, and the caller must still pass it to the

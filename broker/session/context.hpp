@@ -115,6 +115,7 @@ struct SessionContext {
   ClientCounts counts = {};                                   // of all sessions of the shard
   std::shared_ptr<const std::string> client_properties = {};  // of the last client; most clients send equal ones
   access::PrincipalPtr last_local_user = {};                  // likewise, so that the connections of a user share one
+  bool has_served_user = false;                               // see MethodContext::note_use(); the shard clears it
 
   // Buffers for one call, kept here to reuse their memory.
   ByteBuffer properties = {};                         // of a message, if the broker changes them

@@ -60,6 +60,14 @@ std::string read_name(const amqp::Table& properties) {
   return name == nullptr ? std::string() : *name;
 }
 
+// A link that reaches this node through its AMQP port is recognized by the product that it names.
+bool is_brokers_own(const ClientAddress& client, const amqp::Table& properties) {
+  if (client.link != LinkRole::none) return true;
+  if (client.internal) return client.is_health_check;
+  const amqp::Value* product = properties.find("product");
+  return product != nullptr && product->text() != nullptr && *product->text() == "Warren";
+}
+
 // Takes far less memory than the table. Requires: the table was decoded from a frame.
 std::string encode(const amqp::Table& table) {
   constexpr std::size_t kLengthBytes = 4;
@@ -140,6 +148,7 @@ Handshake::Result Handshake::on_start_ok(const amqp::ConnectionStartOk& method, 
                                          SessionContext& context) {
   session.capabilities = read_capabilities(method.client_properties);
   session.provided_name = read_name(method.client_properties);
+  session.is_user = !is_brokers_own(session.client, method.client_properties);
   std::string properties = encode(method.client_properties);
   if (context.client_properties == nullptr || *context.client_properties != properties)
     context.client_properties = std::make_shared<const std::string>(std::move(properties));

@@ -60,6 +60,7 @@ struct ClientAddress {
   LinkRole link = LinkRole::none;
   // For an internal connection or a link: who has logged in elsewhere. The credentials that it sends do not count.
   access::PrincipalPtr user = {};
+  bool is_health_check = false;  // of an internal connection
 
   // A migration must not take the places of the clients for which it runs.
   bool counts_towards_limits() const { return link != LinkRole::migration; }
@@ -105,6 +106,7 @@ struct SessionState {
   access::RequestId last_request_id = 0;
   std::string mechanism;  // of the user's login
   bool impersonator = false;
+  bool is_user = true;  // false for the broker's own work, which does not decide a split brain: links and health checks
   bool owns_exclusive_queues = false;
   bool may_move = true;  // to another shard; see shard_choice.hpp
   VhostId vhost;

@@ -86,7 +86,8 @@ ClusterShape ClusterView::shape() const {
                            .is_reachable = reaches(node) && (has_started || member != nullptr),
                            .is_running = catalog.node_running(node)});
   };
-  catalog.for_each_node([&](const broker::NodeDefinition& node) { add_peer(node.id, node.kind, node.incarnation != 0); });
+  catalog.for_each_node(
+      [&](const broker::NodeDefinition& node) { add_peer(node.id, node.kind, node.incarnation != 0); });
   for (const raft::Member& member : group.members())
     if (catalog.node(member.id) == nullptr) add_peer(member.id, static_cast<broker::NodeKind>(member.kind), true);
   return shape;
@@ -94,7 +95,8 @@ ClusterShape ClusterView::shape() const {
 
 broker::Situation ClusterView::situation() const {
   if (!is_majority_reachable()) return broker::Situation::minority;
-  if (const broker::NodeDefinition* other = is_only_voter() ? catalog.node(partner()) : nullptr; other != nullptr && !other->running)
+  if (const broker::NodeDefinition* other = is_only_voter() ? catalog.node(partner()) : nullptr;
+      other != nullptr && !other->running)
     return broker::Situation::pair_survivor;
   return is_disc_alive ? broker::Situation::majority : broker::Situation::no_disc_node;
 }

@@ -39,8 +39,9 @@ struct ClusterView {
 
   bool is_disc_alive = false;  // a disc voter is alive, which Raft requires to commit definitions
 
-  bool has_peers = false;      // the cluster has other nodes
-  bool is_recovering = false;  // a forced recovery has begun
+  bool has_peers = false;             // the cluster has other nodes
+  bool is_recovering = false;         // a forced recovery has begun
+  bool is_generation_durable = true;  // other nodes may learn of `generation` as it is now
 
   // This node's state.
   bool is_serving = true;  // the operator has not stopped the broker with stop_app
@@ -57,6 +58,7 @@ struct ClusterView {
 
   bool is_leader() const { return raft.role == raft::Role::leader; }
   bool is_voter() const { return raft.configuration.is_voter(identity.self, raft.member_id) && raft.promoted; }
+  VoterStatus voter_status() const { return {true, raft.promoted, raft.last, raft.required}; }
   bool is_only_member() const { return raft.configuration.members().size() == 1; }
   bool is_only_voter() const { return is_voter() && raft.configuration.voter_count() == 1; }
   // Whether the node is this one or reachable, so that it counts towards a majority.

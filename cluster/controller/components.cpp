@@ -17,8 +17,8 @@ Components::Components(const NodeIdentity& self, const ControllerSettings& setti
       freshness(settings.detector),
       placement(settings.placement),
       partitions(settings.detector),
-      recovery(stored.generation.value_or(LogGeneration{identity.generation, {}, {}}),
-               stored.applied ? stored.applied->log_id : raft::LogId{}) {
+      triggers(stored.applied ? stored.applied->log_id : raft::LogId{}),
+      recovery(stored.generation.value_or(LogGeneration{identity.generation, {}, {}})) {
   if (stored.applied) {
     proposals.restore(std::move(stored.applied->applied_proposals));
     membership.restore(std::move(stored.applied->removed_nodes));
@@ -43,6 +43,7 @@ ClusterView Components::view() const {
           .is_disc_alive = liveness.is_disc_alive(),
           .has_peers = has_peers(),
           .is_recovering = recovery.is_pending(),
+          .is_generation_durable = recovery.is_durable(),
           .is_serving = announcements.serves(),
           .is_shutting_down = announcements.is_shutting_down(),
           .is_paused = partitions.is_paused()};

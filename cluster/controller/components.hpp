@@ -14,6 +14,7 @@
 #include "cluster/controller/raft_driver.hpp"
 #include "cluster/netsplit/forced_recovery.hpp"
 #include "cluster/netsplit/netsplit_handler.hpp"
+#include "cluster/netsplit/recovery_triggers.hpp"
 #include "cluster/placement/scheduler.hpp"
 
 namespace warren::cluster {
@@ -46,6 +47,7 @@ struct Components {
   HealthMonitor health;
   MoveScheduler placement;
   NetsplitHandler partitions;
+  RecoveryTriggers triggers;
   ForcedRecovery recovery;
 };
 

@@ -160,10 +160,15 @@ struct MembershipRequest {
 struct GenerationNotice {
   static constexpr ControlTag kTag = ControlTag::generation_notice;
   LogGeneration generation;
+  FeatureLevel feature_level = 0;  // of the sender's process; zero: kOldestPeerLevel
+  // The sender has just discarded `generation` for that of the receiver, and is about to rejoin.
+  bool is_conceded = false;
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
     visit.record(1, self.generation);
+    visit.number(2, self.feature_level);
+    visit.flag(3, self.is_conceded);
   }
 };
 

@@ -32,7 +32,10 @@ broker::Standing Controller::standing(Instant now) const {
           .is_stale_for_long = parts_.freshness.is_stale_for_long(),
           .is_majority_lost = situation == broker::Situation::minority && !cluster.may_regain_quorum() &&
                               !cluster.outages.is_loss_recent(now),
-          .will_continue_alone = situation == broker::Situation::minority && continues_alone(cluster.outlook())};
+          .will_continue_alone = situation == broker::Situation::minority && continues_alone(cluster.outlook()),
+          .keeps_queues_until =
+              std::max(parts_.liveness.declarations_impossible_until(), parts_.recovery.clients_return_until()),
+          .has_rejoining_peer = parts_.recovery.has_rejoining_peer()};
 }
 
 broker::Situation Controller::situation() const {

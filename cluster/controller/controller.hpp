@@ -82,7 +82,9 @@ class Controller {
   // Call it after this snapshot has replaced the catalog. Restores the ids of applied proposals from `content`.
   void on_snapshot_installed(const raft::Snapshot& snapshot, ControllerSnapshot content, Instant now);
   // Raft wants a snapshot: call on_snapshot_taken with the state after the entry at `index`.
-  bool wants_snapshot() const { return parts_.raft_driver.wants_snapshot(); }
+  bool wants_snapshot() const {
+    return parts_.raft_driver.wants_snapshot() || parts_.membership.wants_snapshot(status());
+  }
   // While `on` is true, no node is added to the Raft group. Set it while the catalog contains changes that are in
   // neither Raft's snapshot nor its log, because a new member would miss them.
   void hold_new_members(bool on) { parts_.membership.hold_requests(on); }
@@ -103,6 +105,8 @@ class Controller {
   // Starts a forced recovery at the request of an operator, who confirms that the other members will not return with
   // their state. A ram node becomes a disc node.
   void force_recovery(Instant now);
+  // Call it when a user was served in the current generation.
+  void on_used(Instant now) { dispatcher_.step(parts_.recovery, GenerationUsed{}, now); }
   const LogGeneration& generation() const { return parts_.recovery.generation(); }
 
   // ---- state ----

@@ -16,7 +16,7 @@ void move_to(std::vector<T>& target, std::vector<T>& source) {
 bool ControllerEffects::empty() const {
   return raft_writes.empty() && committed.empty() && session_messages.empty() && admin_replies.empty() &&
          control_messages.empty() && log_lines.empty() && node_events.empty() && !peers_changed && !new_generation &&
-         fatal_error.empty();
+         !changed_generation && fatal_error.empty();
 }
 
 void ControllerEffects::append(ControllerEffects&& later) {
@@ -30,6 +30,7 @@ void ControllerEffects::append(ControllerEffects&& later) {
   if (fatal_error.empty()) fatal_error = std::move(later.fatal_error);
   peers_changed |= later.peers_changed;
   if (later.new_generation) new_generation = std::move(later.new_generation);
+  if (later.changed_generation) changed_generation = std::move(later.changed_generation);
 }
 
 ProposalSeq StepEffects::propose(OwnCommand own) {

@@ -68,6 +68,9 @@ struct ControllerEffects {
   // Set when another Raft log replaces this node's log. The stored state of the old log must be erased before
   // `raft_writes` is written.
   std::optional<LogGeneration> new_generation;
+  // The generation has changed otherwise, and must be stored again after `raft_writes`. Confirmed with
+  // Controller::on_persisted(0).
+  std::optional<LogGeneration> changed_generation;
   std::string fatal_error;  // why the process must exit without carrying out any other effect; empty: it may continue
 
   bool empty() const;
@@ -110,6 +113,7 @@ struct StepEffects {
   bool ends_pause = false;            // this node may serve clients again
   bool forces_recovery = false;       // this node continues without the other members
   bool commits_log = false;           // this node treats its whole log as committed
+  bool is_used = false;               // an operator has changed a definition
   std::optional<FollowGeneration> follows;
 };
 

@@ -39,6 +39,7 @@ void Dispatcher::carry_out(StepEffects& effects, Instant now) {
   if (!effects.commands.empty()) step(parts_.proposals, SendProposals{}, now);
   if (effects.changes_reachability) step(parts_.proposals, ReachabilityChanged{}, now);
   if (effects.ends_pause) step(parts_.announcements, AnnounceAgain{true}, now);
+  if (effects.is_used) step(parts_.recovery, GenerationUsed{}, now);
   if (effects.forces_recovery) step(parts_.recovery, BeginRecovery{}, now);
   if (effects.commits_log) parts_.raft_driver.commit_log(effects_.committed);
   if (effects.follows) follow(*effects.follows, now);
@@ -112,6 +113,8 @@ void Dispatcher::receive(NodeId from, MembershipRequest& request, Instant now) {
 void Dispatcher::receive(NodeId from, Heartbeat& heartbeat, Instant now) {
   if (heartbeat.status.serves) parts_.proposals.on_serving(from);
   step(parts_.start_check, StatusReceived{from, heartbeat.status}, now);
+  if (heartbeat.status.is_generation_used && heartbeat.status.generation == parts_.recovery.generation().id)
+    step(parts_.recovery, GenerationUsed{}, now);
   step(parts_.freshness, FreshnessReceived{from, heartbeat.status.generation, heartbeat.freshness}, now);
   step(parts_.liveness, Received<Heartbeat>{from, std::move(heartbeat)}, now);
 }
@@ -148,6 +151,7 @@ void Dispatcher::tick(Instant now) {
   step(parts_.recovery, AnnounceGeneration{parts_.membership.peers(parts_.view())}, now);
   step(parts_.membership, Update{}, now);
   step(parts_.recovery, Update{}, now);
+  step(parts_.triggers, Update{}, now);
 }
 
 // ---- forced recovery ----
@@ -171,6 +175,7 @@ void Dispatcher::follow(const FollowGeneration& input, Instant now) {
 
 void Dispatcher::on_log_replaced(const LogReplaced& input, Instant now) {
   effects_.raft_writes.clear();  // they are for the old log
+  effects_.changed_generation.reset();
   effects_.new_generation = parts_.recovery.generation();
   effects_.peers_changed = true;
   step(parts_.proposals, input, now);
@@ -179,6 +184,7 @@ void Dispatcher::on_log_replaced(const LogReplaced& input, Instant now) {
   step(parts_.liveness, input, now);
   step(parts_.freshness, input, now);
   step(parts_.start_check, input, now);
+  step(parts_.triggers, input, now);
 }
 
 }  // namespace warren::cluster

@@ -111,6 +111,8 @@ struct LogGeneration {
   std::string recovered_by = {};          // name of the node that forced the recovery
   std::uint64_t operator_recoveries = 0;  // how many of this generation and its ancestors began with force_boot
   bool is_from_ram_node = false;  // begun by the ram node of a pair, which may be the only one with its definitions
+  // A user has published, acknowledged or changed a definition in this generation. Never cleared, and not inherited.
+  bool is_used = false;
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -119,6 +121,7 @@ struct LogGeneration {
     visit.text(3, self.recovered_by);
     visit.number(4, self.operator_recoveries);
     visit.flag(5, self.is_from_ram_node);
+    visit.flag(6, self.is_used);
   }
 };
 

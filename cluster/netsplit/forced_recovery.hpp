@@ -3,6 +3,8 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
+#include <utility>
 #include <vector>
 
 #include "cluster/controller/cluster_view.hpp"
@@ -18,13 +20,15 @@ namespace warren::cluster {
 //   1. A generation takes precedence over its ancestors.
 //   2. The generation with more operator-forced recoveries wins. Queues with members (such as quorum queues) are
 //      suspended in the other generation, so only the winner can have confirmed messages for them.
-//   3. A generation that a disc node has begun wins over one that a ram node has begun, which cannot have changed
+//   3. A generation that users have used wins over an idle one, so that nothing is undone if clients were on one side
+//      only. The mark is never cleared, so an outdated notice cannot make both nodes yield.
+//   4. A generation that a disc node has begun wins over one that a ram node has begun, which cannot have changed
 //      definitions.
-//   4. The generation whose founder's name sorts first wins, and then the one with the lower id.
+//   5. The generation whose founder's name sorts first wins, and then the one with the lower id.
 bool takes_precedence(const LogGeneration& one, const LogGeneration& other);
 
-// Starts a forced recovery, in which this node continues alone: an operator has run `force_boot`, the node has lost its
-// only peer, or it holds committed entries that the other nodes have lost.
+// Starts a forced recovery, in which this node continues alone: an operator has run `force_boot`, or RecoveryTriggers
+// has found a reason.
 struct BeginRecovery {
   bool is_by_operator = false;
 };
@@ -35,15 +39,18 @@ struct AnnounceGeneration {
   const std::vector<broker::NodeDefinition>& peers;
 };
 
+// A user has published, acknowledged or changed a definition in the current generation, on any node.
+struct GenerationUsed {};
+
 // A node has sent a message that belongs to a different generation of the Raft log than this node's.
 struct OtherGenerationSeen {
   NodeId from;
 };
 
-// Decides when this node begins a new generation of the Raft log, and which of two generations it follows. The class
+// Begins a new generation of the Raft log, and decides which of two generations it follows. The class
 // only requests actions through StepEffects; the controller carries them out. A recovery has four steps:
 //
-//   1. An Update finds that a recovery is due (`forces_recovery`), or an operator requests one.
+//   1. RecoveryTriggers finds that a recovery is due (`forces_recovery`), or an operator requests one.
 //   2. BeginRecovery applies the whole log as if it were committed (`commits_log`). is_pending() is true meanwhile.
 //   3. start_generation() gives the log a new id.
 //   4. on_durable() allows the new generation to be announced to other nodes.
@@ -52,21 +59,22 @@ struct OtherGenerationSeen {
 // (`follows`).
 class ForcedRecovery {
  public:
-  // `applied`: the last log entry that this node applied before the current process started.
-  ForcedRecovery(LogGeneration generation, raft::LogId applied)
-      : generation_(std::move(generation)), applied_at_start_(applied) {}
+  explicit ForcedRecovery(LogGeneration generation) : generation_(std::move(generation)) {}
 
   void step(const Update& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const BeginRecovery& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const Received<GenerationNotice>& notice, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const GenerationUsed& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const FollowGeneration& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const AnnounceGeneration& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const OtherGenerationSeen& input, const ClusterView& view, Instant now, StepEffects& effects);
 
   // Begins the new generation. Call it once all entries of the log are applied to the catalog.
   void start_generation(const NodeIdentity& identity, std::uint64_t seed);
-  // Call it when the first write of the new generation is durable. Only then is the generation announced to peers.
-  void on_durable() { is_durable_ = true; }
+  // Call it when a write of the generation is durable: the first one, or that of `changed_generation`.
+  void on_durable() { undurable_writes_ -= undurable_writes_ != 0; }
+  // Whether the generation is on this disk as it is now. Only then may peers learn of it.
+  bool is_durable() const { return undurable_writes_ == 0; }
 
   // Whether a forced recovery is in progress, with the whole log emitted as committed. Once that log is applied, the
   // caller must call start_generation().
@@ -74,19 +82,30 @@ class ForcedRecovery {
   bool is_by_operator() const { return is_by_operator_; }
   const LogGeneration& generation() const { return generation_; }
 
+  // Until this time, clients that the losing side of a split has disconnected may still return to their queues.
+  Instant clients_return_until() const { return clients_return_until_; }
+  // Whether a node has discarded its generation for this one, and is not listed as running yet.
+  bool has_rejoining_peer() const { return !rejoining_.empty(); }
+
  private:
+  // Whether the generation existed only in the memory of a ram node, which has restarted since.
+  bool has_lost_own_generation(const ClusterView& view) const {
+    return generation_.is_from_ram_node && !view.has_definitions();
+  }
   void send_generation(NodeId to, const ClusterView& view, StepEffects& effects) const;
-  bool is_ram_partner_lost(const ClusterView& view, Instant now);
+  // Whether the sender's version lacks the cluster's feature level. Logs that once.
+  bool is_outdated(const Received<GenerationNotice>& notice, const ClusterView& view, StepEffects& effects);
+  void on_conceded(const Received<GenerationNotice>& notice, const ClusterView& view, Instant now,
+                   StepEffects& effects);
 
   LogGeneration generation_;
-  // The last entry applied before this process started; has_forgotten_entry() checks whether other nodes have lost it.
-  // Zero once a later entry is applied or the log is replaced.
-  raft::LogId applied_at_start_;
-  bool is_durable_ = true;  // the generation is on this disk; only then may peers follow it
+  std::uint64_t discarded_ = 0;  // the generation that this process has given up for `generation_`; zero: none
+  std::uint64_t refused_ = 0;    // the last generation that is_outdated() has logged
+  unsigned undurable_writes_ = 0;
   bool is_pending_ = false;
-  bool is_by_operator_ = false;        // an operator requested the last recovery
-  Instant isolated_since_ = kNever;    // in a two-node cluster: when the other node became unreachable
-  Instant leaderless_since_ = kNever;  // when this disc node began to wait for the ram node of its pair
+  bool is_by_operator_ = false;  // an operator requested the last recovery
+  std::set<NodeId> rejoining_;
+  Instant clients_return_until_ = 0;
 };
 
 // Returns the peers that the catalog lists as running. A forced recovery excludes them from this node's new generation

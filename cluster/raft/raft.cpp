@@ -82,7 +82,8 @@ Status Raft::status() const {
           static_cast<bool>(transfer_.to),
           0,
           state_.is_final && outbox_.is_durable(),
-          diverged_in_ != 0 && diverged_in_ == state_.term};
+          diverged_in_ != 0 && diverged_in_ == state_.term,
+          min_log_for_vote()};
 }
 
 void Raft::on(Receive& input) { receive(input.message); }

@@ -59,6 +59,7 @@ struct Status {
   // The leader's log contradicts entries that are committed here, so this member does not follow it. That cannot
   // happen unless other members have lost what they had stored.
   bool has_diverged = false;
+  LogId required = {};  // this member votes only for a candidate whose log reaches this entry
 };
 
 HardState founding_state(const Configuration& founders, NodeId self, std::uint64_t boot, LogStorage storage);

@@ -67,6 +67,7 @@ class AmqpTask {
   static constexpr std::size_t kKeptBytesMax = 64 << 20;
 
   NodeId queue_owner;                     // of the queues that it declares; none: their locator decides
+  bool is_health_check = false;           // see broker::session::SessionState::is_user
   std::size_t body_bytes_max = SIZE_MAX;  // that a reply keeps
   bool is_migration = false;              // it publishes like broker::session::LinkRole::migration
   // For all steps. They wait for a silent node like the requests of any client, and that can take longer.

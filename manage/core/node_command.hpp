@@ -42,7 +42,8 @@ struct ImportFile {
   std::string json;
   std::string vhost;  // ImportContext::only
   std::uint32_t salt = 0;
-  bool is_balanced = false;  // as in ImportContext
+  bool is_balanced = false;            // as in ImportContext
+  bool is_from_configuration = false;  // load_definitions names the file, so the changes are the broker's own
 };
 
 struct StopProcess {};

@@ -64,7 +64,20 @@ class Exporter final : public TextSource {
     return write_part(context.catalog, text) ? TextProgress(TextContinues{}) : TextEnds{};
   }
 
+  std::string write_selected(const Catalog& catalog, const registry::RegistryStore* store, ExportFilter& filter) {
+    store_ = store;
+    filter_ = &filter;
+    std::string text;
+    while (write_part(catalog, text)) {}
+    return text;
+  }
+
  private:
+  template <class Definition>
+  bool is_wanted(const Definition& definition) const {
+    return filter_ == nullptr || filter_->wants(definition);
+  }
+
   // False: that was the last part.
   bool write_part(const Catalog& catalog, std::string& text) {
     catalog_ = &catalog;
@@ -193,7 +206,7 @@ class Exporter final : public TextSource {
   // Leaves out bindings that are newer than the lists of queues and exchanges.
   void collect_binding(const broker::Binding& binding, std::vector<Entry>& found) const {
     if (binding.number > last_binding_ || (binding.queue != nullptr && !is_exported(binding.queue->definition))) return;
-    found.push_back({vhost_, binding.number, binding_text(binding)});
+    if (is_wanted(binding)) found.push_back({vhost_, binding.number, binding_text(binding)});
   }
 
   // Returns whether the list is complete.
@@ -206,10 +219,11 @@ class Exporter final : public TextSource {
         add_text(entry.text);
       } else if (section_ == Section::queues) {
         const broker::QueueDefinition* queue = catalog_->find_queue(vhost->id, entry.text);
-        if (queue != nullptr && is_exported(*queue)) write_queue(*queue, *vhost);
+        if (queue != nullptr && is_exported(*queue) && is_wanted(*queue)) write_queue(*queue, *vhost);
       } else {
         const broker::Exchange* exchange = catalog_->find_exchange(vhost->id, entry.text);
-        if (exchange != nullptr && !exchange->is_default() && !names::is_reserved(exchange->definition.name))
+        if (exchange != nullptr && !exchange->is_default() && !names::is_reserved(exchange->definition.name) &&
+            is_wanted(exchange->definition))
           write_exchange(exchange->definition, *vhost);
       }
     }
@@ -245,7 +259,10 @@ class Exporter final : public TextSource {
     *out_ += definition;
     ++written_;
   }
-  void add(const JsonMap& definition) { add_text(to_json(definition)); }
+  void add(const JsonMap& definition) {
+    const bool is_selected = section_ == Section::queues || section_ == Section::exchanges;
+    if (filter_ == nullptr || is_selected || filter_->wants(list_name(), definition)) add_text(to_json(definition));
+  }
   // Adds the name of the vhost, unless the file is for one vhost.
   void add(JsonMap definition, const VhostDefinition& vhost) {
     if (only_.empty()) definition["vhost"] = vhost.name;
@@ -380,6 +397,7 @@ class Exporter final : public TextSource {
   std::optional<CatalogSlices> slices_;  // of that vhost; none: not begun
   SortedRuns<Entry, std::less<>> entries_{std::less<>()};
   const registry::RegistryStore* store_ = nullptr;  // null: there is none
+  ExportFilter* filter_ = nullptr;                  // null: everything is wanted
   RegistryExport registry_;
   bool has_registry_list_ = false;
   bool is_first_ = true;  // the current list is empty so far
@@ -389,6 +407,10 @@ class Exporter final : public TextSource {
 
 std::shared_ptr<TextSource> export_source(const Catalog& catalog, std::string vhost) {
   return std::make_shared<Exporter>(catalog, std::move(vhost));
+}
+
+std::string export_selected(const Catalog& catalog, const registry::RegistryStore* store, ExportFilter& filter) {
+  return Exporter(catalog, {}).write_selected(catalog, store, filter);
 }
 
 JsonList parameter_rows(const Catalog& catalog, VhostId vhost) {

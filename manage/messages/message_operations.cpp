@@ -103,6 +103,7 @@ RequestStep check_aliveness(const JsonMap& arguments, const AdminContext&) {
   AmqpStep step{{}, vhost_in(arguments), was_received};
   // A health check must answer before its prober gives up, also if a node falls silent just now.
   step.task.timeout_ms = 5000;
+  step.task.is_health_check = true;
   step.task.step().send(amqp::QueueDeclare{.queue = kAlivenessQueue});
   step.task.step().send(amqp::ConfirmSelect{});
   step.task.step().publish({.routing_key = kAlivenessQueue}, amqp::kNoProperties, "test_message");

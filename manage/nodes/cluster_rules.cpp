@@ -176,9 +176,10 @@ class ClusterRules {
 
   Problem no_leader() const {
     Problem problem{
-        fmt::format("Node {} can reach a majority, but no leader has been elected. The node that stopped last may be "
-                    "missing, or killed ram nodes may have lost changes that were not on any disk.",
-                    cluster_.node),
+        fmt::format(
+            "Node {} can reach a majority, but no leader has been elected. The node that stopped last may be "
+            "missing. If ram nodes have lost their log in a restart, the cluster recovers once all nodes are running.",
+            cluster_.node),
         {{"Start any missing nodes. An election takes a few seconds."}}};
     if (const broker::NodeDefinition* disc = most_current(broker::NodeKind::disc))
       problem.remedies.push_back(
@@ -226,10 +227,11 @@ class ClusterRules {
     if (held.last_copies != 0)
       loss += fmt::format("{}the messages that damaged queues ({}) could recover from it", loss.empty() ? "" : ", and ",
                           held.last_copies);
-    problem.remedies.push_back(
-        {"If it will never return, remove it. Keep its data directory for restore_queue.",
-         {cluster::loss_by_removal(catalog_, definition(member).id) ? ctl_command({"forget_cluster_node", "--accept-loss"}, {member.name}) : ctl_command({"forget_cluster_node"}, {member.name})},
-         std::move(loss)});
+    problem.remedies.push_back({"If it will never return, remove it. Keep its data directory for restore_queue.",
+                                {cluster::loss_by_removal(catalog_, definition(member).id)
+                                     ? ctl_command({"forget_cluster_node", "--accept-loss"}, {member.name})
+                                     : ctl_command({"forget_cluster_node"}, {member.name})},
+                                std::move(loss)});
     return problem;
   }
 

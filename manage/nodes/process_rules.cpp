@@ -40,6 +40,10 @@ constexpr FaultRule kFaultRules[] = {
      "Fix the load_definitions file and restart the node.", "systemctl restart warren"},
     {LastingFault::log_unwritable, "log_unwritable", Severity::warning,
      "Make the log file writable and reload the node. Until then, the node logs to standard error.", kReload},
+    {LastingFault::split_brain, "split_brain", Severity::warning,
+     "Import any saved definitions that you need, delete their file, and repeat the undone changes. A third node or a "
+     "witness prevents a split brain. This finding clears after a day.",
+     nullptr},
 };
 
 // A remedy whose command, if there is one, runs on the host of the node.

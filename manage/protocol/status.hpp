@@ -64,9 +64,9 @@ struct MemberStatus {
   bool is_reachable = false;              // the responding node receives its heartbeats
   std::vector<std::string> reaches = {};  // members whose heartbeats it receives; empty if it is unreachable
   std::string refusal = {};  // why it and the responding node refuse to connect, though both run; empty: they do not
-  std::string_view health = kHealthy;  // one of kHealthNames
-  std::uint32_t sync_latency_us = 0;   // see cluster::DiskStatus; zero: unknown
-  bool is_awaited = false;  // it is unreachable, but not considered failed yet
+  std::string_view health = kHealthy;                              // one of kHealthNames
+  std::uint32_t sync_latency_us = 0;                               // see cluster::DiskStatus; zero: unknown
+  bool is_awaited = false;                                         // it is unreachable, but not considered failed yet
   cluster::Outlook outlook_without = cluster::Outlook::continues;  // of the other members, if this one fails
 };
 
@@ -84,7 +84,7 @@ struct ClusterStatus {
   // The members whose level is below that of another one, and which therefore keep the cluster's from rising.
   std::vector<std::string> outdated_members = {};
   broker::Situation situation = broker::Situation::majority;  // of the responding node
-  cluster::Outlook outlook = cluster::Outlook::continues;  // of the responding node
+  cluster::Outlook outlook = cluster::Outlook::continues;     // of the responding node
   bool is_needed_for_majority = false;  // the responding node; see ClusterShape::needs_for_majority()
 };
 

@@ -37,9 +37,11 @@ void find_replay_problems(const ExaminedReplay& examined, ProblemList& problems)
     if (examined.obstacle != ReplayObstacle::no_queue && examined.obstacle != ReplayObstacle::no_vhost)
       problem.objects.push_back({ProblemObject::Type::queue, std::string(examined.queue), problem.vhost});
     if (examined.obstacle == ReplayObstacle::owner_away || examined.obstacle == ReplayObstacle::rejected)
-      problem.remedies.push_back({"If none of the messages are needed, delete the queue.",
-                                  {ctl_command({"delete_queue", "-p", examined.vhost}, {examined.queue})},
-                                  "these messages, as well as the queue and its contents"});
+      problem.remedies.push_back(
+          {"If the queue's present contents are not needed, delete it. The node then declares it again for these "
+           "messages.",
+           {ctl_command({"delete_queue", "-p", examined.vhost}, {examined.queue})},
+           "the queue's bindings and its present contents"});
     return problem;
   });
 }

@@ -283,6 +283,8 @@ void AdminGateway::run_step(RequestId id, manage::RequestStep step) {
   auto& command = std::get<manage::NodeCommandStep>(step);
   manage::NodeCommand wanted = std::move(command.command);
   found->second.changes_something |= !manage::is_read_only(wanted);
+  if (auto* file = std::get_if<manage::ImportFile>(&wanted))
+    file->is_from_configuration = found->second.change.author == kFileAuthor;
   admin_.run(std::move(wanted), found->second.user->principal(),
              [this, id, step = std::move(command)](manage::NodeReply reply) {
                auto result =

@@ -139,7 +139,8 @@ void NodeAdmin::propose(std::uint64_t request, broker::Command command) {
   if (settings_.has_slow_password_hashes && fast_hash_in(command) != nullptr)
     return propose_with_slow_hash(request, std::move(command));
   const auto held = pending_replies_.find(request);
-  std::string user = held == pending_replies_.end() ? std::string() : std::string(held->second.user->name());
+  const bool has_user = held != pending_replies_.end() && !held->second.is_broker;
+  std::string user(has_user ? held->second.user->name() : std::string_view());
   if (const std::string warning = manage::warning_about(command); !warning.empty())
     log({"admin: " + warning, LogLevel::warning});
   threads_.front()->run_input(shard::AdminProposal{request, std::move(user), std::move(command)});
@@ -178,6 +179,7 @@ void NodeAdmin::on(manage::ImportDefinitions& request, Requester& from) {
 }
 
 void NodeAdmin::on(manage::ImportFile& request, Requester& from) {
+  from.is_broker = request.is_from_configuration;
   // Only a local user can get permissions in a vhost that it creates.
   const std::string_view creator = from.user->has_catalog_permissions() ? from.user->name() : std::string_view();
   const manage::ImportContext context{catalog(),        request.salt,        request.vhost, creator,
@@ -221,7 +223,8 @@ void NodeAdmin::continue_import(const std::shared_ptr<Import>& import) {
                     const auto* error = std::get_if<broker::ClientError>(&reply);
                     import->run.on_reply(error == nullptr ? std::nullopt : std::optional(*error));
                     continue_import(import);
-                  }}),
+                  },
+                  import->from.is_broker}),
             std::move(command));
   if (!import->run.is_finished() || !import->from.answer) return;
   const ReplyHandler answer = std::exchange(import->from.answer, nullptr);

@@ -109,6 +109,7 @@ class NodeAdmin {
   struct Requester {
     access::PrincipalPtr user;  // the author of its proposals; not null
     ReplyHandler answer;        // null: answered
+    bool is_broker = false;     // its proposals name no user
   };
 
   template <class Command>

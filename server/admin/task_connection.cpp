@@ -92,8 +92,9 @@ void run_task(ShardThread& thread, asio::io_context& context, manage::AmqpTask t
   const auto handle = theirs.release(error);
   using broker::session::LinkRole;
   const LinkRole role = task.is_migration ? LinkRole::migration : LinkRole::none;
-  thread.accept_internal(handle,
-                         {"<internal>", true, user.address(), {}, true, task.queue_owner, role, user.principal()});
+  thread.accept_internal(
+      handle,
+      {"<internal>", true, user.address(), {}, true, task.queue_owner, role, user.principal(), task.is_health_check});
   const std::chrono::milliseconds timeout(task.timeout_ms);
   std::make_shared<TaskConnection>(std::move(ours), std::move(task), std::move(vhost), std::move(done))->start(timeout);
 }

@@ -12,7 +12,7 @@ constexpr std::size_t kRememberedBytesMax = 1024;
 bool LogHistory::has_ended(const Group& fault, Instant now) {
   using enum LastingFault;
   const LastingFault kind = fault.problem.fault;
-  const bool is_past = kind == data_damaged || kind == copies_lost || kind == index_repaired;
+  const bool is_past = kind == data_damaged || kind == copies_lost || kind == index_repaired || kind == split_brain;
   return is_past && now - fault.last_ms >= kPastFaultTime_ms;
 }
 

@@ -1,11 +1,9 @@
 #include "server/membership/identity_file.hpp"
 
-#include <fcntl.h>
 #include <fmt/core.h>
 #include <unistd.h>
 
 #include <cerrno>
-#include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <functional>
@@ -14,6 +12,7 @@
 
 #include "manage/secret/random.hpp"
 #include "persist/crc32c.hpp"
+#include "server/disk/small_files.hpp"
 #include "server/settings/cluster_settings.hpp"
 
 namespace warren::server {
@@ -26,10 +25,6 @@ constexpr std::size_t kBytesMax = 256 << 10;
 constexpr const char* kCopySuffix = ".spare";
 
 std::string identity_path(const std::string& data_dir) { return data_dir + "/node"; }
-
-std::string error_of(const char* what, const std::string& path) {
-  return fmt::format("{} {}: {}", what, path, std::strerror(errno));
-}
 
 std::string identity_text(const StoredIdentity& stored) {
   const cluster::NodeIdentity& identity = stored.identity;
@@ -121,26 +116,6 @@ StoredIdentity parse_identity(const std::string& text, const std::string& path) 
   return stored;
 }
 
-Result<Done, std::string> write_file(const std::string& path, const std::string& text) {
-  const std::string new_path = path + ".new";
-  const int file = ::open(new_path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-  if (file < 0) return error_of("cannot create", new_path);
-  const bool written =
-      ::write(file, text.data(), text.size()) == static_cast<ssize_t>(text.size()) && ::fsync(file) == 0;
-  std::string error = written ? std::string() : error_of("cannot write", new_path);
-  ::close(file);
-  if (!written) return error;
-  if (::rename(new_path.c_str(), path.c_str()) != 0) return error_of("cannot replace", path);
-  return Done{};
-}
-
-void sync_folder(const std::string& path) {
-  const int folder = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (folder < 0) return;
-  ::fsync(folder);
-  ::close(folder);
-}
-
 // Lets `change` edit the stored identity, and stores the result if it differs.
 Result<Done, std::string> change_identity(const std::string& data_dir,
                                           const std::function<void(cluster::NodeIdentity&)>& change) {
@@ -172,7 +147,7 @@ std::optional<IdentityOnDisk> read_identity(const std::string& data_dir) {
 Result<Done, std::string> write_identity(const std::string& data_dir, const StoredIdentity& stored) {
   const std::string text = with_checksum(identity_text(stored));
   for (const char* ending : {"", kCopySuffix})
-    if (Result<Done, std::string> written = write_file(identity_path(data_dir) + ending, text); !written)
+    if (Result<Done, std::string> written = replace_file(identity_path(data_dir) + ending, text); !written)
       return written;
   sync_folder(data_dir);
   return Done{};
@@ -205,7 +180,7 @@ void erase_data_files(const std::string& data_dir) {
 void erase_identity(const std::string& data_dir) {
   for (const char* ending : {kCopySuffix, ""}) {
     const std::string path = identity_path(data_dir) + ending;
-    if (::unlink(path.c_str()) != 0 && errno != ENOENT) throw std::runtime_error(error_of("cannot remove", path));
+    if (::unlink(path.c_str()) != 0 && errno != ENOENT) throw std::runtime_error(file_error("cannot remove", path));
   }
   sync_folder(data_dir);
 }

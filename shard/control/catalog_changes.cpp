@@ -127,6 +127,7 @@ void ControlPlane::apply(const cluster::CommittedSnapshot& item) {
   auto image = std::make_shared<broker::CatalogImage>();
   registry::RegistryStore store;
   if (!host_.read_snapshot(item.snapshot, content, *image, store)) return;
+  host_.split_report().on_snapshot(*image, store, host_.registry().store(), host_.controller());
   host_.registry().replace(std::move(store));
   std::vector<DivergentQueue> of_this_shard;
   for (DivergentQueue& queue : host_.take_divergent(*image)) {
@@ -159,7 +160,8 @@ void ControlPlane::start_generation() {
                                        .unreported_epoch = controller.unreported_epochs(),
                                        .excluded_nodes = controller.excluded_nodes(),
                                        .is_by_operator = gives_up_members,
-                                       .makes_disc_node = controller.is_recovery_by_operator()});
+                                       .makes_disc_node = controller.is_recovery_by_operator(),
+                                       .is_from_backup = identity.is_restored && !controller.view().has_registered()});
   host_.replies().on_applied(kControllerShard, catalog().revision());
   host_.on_generation_started();
   record_committed(*applied.changes);

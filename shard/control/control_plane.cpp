@@ -55,12 +55,17 @@ void ControlPlane::report_space(cluster::QueueSizes sizes, std::uint64_t room_by
   host_.controller().set_space({.is_measured = true, .room_bytes = room_bytes, .queues = std::move(sizes)});
 }
 
+void ControlPlane::report_use(std::uint64_t generation) {
+  if (generation == catalog().counters().generations.current()) host_.controller().on_used(now_ms());
+}
+
 void ControlPlane::warn_once(std::string text) { shard_.pending.warn(std::move(text)); }
 
 void ControlPlane::on_batch(ShardBatch& batch) {
   host_.replies().on_report(batch.from, batch.catalog_revision);
   host_.replies().release(shard_.pending.session_messages);
   host_.erase_divergent(batch.replayed_keys);
+  if (batch.used_generation != 0) report_use(batch.used_generation);
   if (batch.queue_sizes) sizes_of_shards_[batch.from] = *std::move(batch.queue_sizes);
   if (!batch.connections) return;
   shard_.sessions.totals().set_shard(batch.from, std::move(*batch.connections));
@@ -193,6 +198,8 @@ bool ControlPlane::apply_controller_effects() {
   for (broker::SessionMessage& reply : effects.session_messages)
     host_.replies().hold(catalog().revision(), std::move(reply));
   shard_.pending.add_log(std::move(effects.log_lines));
+  if (host_.split_report().has_event() && shard_.replica.is_serving())
+    effects.node_events.emplace_back(*host_.split_report().take_event());
   for (const cluster::NodeEvent& event : effects.node_events) shard_.queries.timeline().add(event, shard_.now);
   for (cluster::NodeEvent& event : effects.node_events) shard_.publishers.add(std::move(event));
   if (host_.take_nodes_changed()) {
@@ -228,6 +235,7 @@ bool ControlPlane::report_fatal_error(ShardEffects& effects) const {
 
 void ControlPlane::end_step(ShardEffects& effects) {
   host_.collect_effects(now_ms(), effects);
+  host_.split_report().collect_effects(shard_.now, effects);
   // A node that was only paused keeps its listeners, and the clients that have connected meanwhile.
   const bool stays_open = is_serving() && shard_.replica.is_rejoining() && host_.controller().serves();
   host_.announce(shard_.replica.is_serving() || stays_open, shard_.replica.refuses_clients(), effects);

@@ -32,6 +32,7 @@ class ControlPlane final : public ControlPort {
   void report_clients(broker::session::ClientTotals totals) override;
   void report_space(cluster::QueueSizes sizes, std::uint64_t room_bytes) override;
   void report_replayed(std::vector<std::string> keys) override { host_.erase_divergent(keys); }
+  void report_use(std::uint64_t generation) override;
   void warn_once(std::string text) override;
 
   void on_batch(ShardBatch& batch) override;

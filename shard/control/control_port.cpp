@@ -34,6 +34,7 @@ class ControlProxy final : public ControlPort {
   void report_replayed(std::vector<std::string> keys) override {
     for (std::string& key : keys) shard_.sender.report_replayed(kControllerShard, std::move(key));
   }
+  void report_use(std::uint64_t generation) override { shard_.sender.report_use(kControllerShard, generation); }
 
   void on_batch(ShardBatch& batch) override {
     apply_catalog_changes(batch);

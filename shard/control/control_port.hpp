@@ -102,6 +102,8 @@ class ControlPort {
   // Reports that divergent messages have been republished, so that the DivergentQueue records with these keys may be
   // erased.
   virtual void report_replayed(std::vector<std::string> keys) = 0;
+  // Reports that a user was served while the catalog belonged to this generation (cluster::LogGeneration::is_used).
+  virtual void report_use(std::uint64_t generation) = 0;
   // Logs a warning about an event that every shard notices. Only shard 0 writes it, so it appears once per node.
   virtual void warn_once(std::string) {}
 

@@ -33,6 +33,7 @@ void ControllerHost::start(const cluster::RaftStateRecords& records, std::uint64
   if (stored.applied) applied_ = stored.applied->log_id;
   last_stored_index_ = applied_.index + stored.entries.size();
   registry_.restore(records);
+  split_report_.restore(records);
   cluster::ControllerSnapshot snapshot{{}, broker::catalog_snapshot(catalog_), {}, registry_.store().snapshot()};
   if (stored.applied) {
     snapshot.applied_proposals = stored.applied->applied_proposals;
@@ -81,6 +82,8 @@ cluster::ControllerEffects ControllerHost::take_effects(Instant now) {
   if (fatal_error_.empty()) fatal_error_ = std::move(effects.fatal_error);
   if (effects.new_generation) erase_raft_state(*effects.new_generation);
   for (const raft::Persist& one : effects.raft_writes) persist(one, now);
+  if (effects.changed_generation) persist_generation(*effects.changed_generation, now);
+  record_baseline();
   for (auto& message : effects.control_messages) control_messages_.push_back(std::move(message));
   for (cluster::AdminReply& reply : effects.admin_replies)
     if (!registry_.on_admin_reply(reply)) admin_replies_.push_back(std::move(reply));
@@ -127,6 +130,21 @@ void ControllerHost::persist(const raft::Persist& persist, Instant now) {
     pending_persists_.push_back({persist.sequence, at_once ? wal_tracker_.synced_write() : wal_tracker_.next_write()});
 }
 
+void ControllerHost::persist_generation(const cluster::LogGeneration& generation, Instant now) {
+  if (!settings_.storage.enabled) return controller_->on_persisted(0, now);
+  wal_tracker_.write_definition(generation_write(generation));
+  pending_persists_.push_back({0, wal_tracker_.next_write()});
+}
+
+// The rest of the log, which a forced recovery is about to apply, may be known to this side only. A node that is alone
+// already keeps the baseline from when it parted from the others.
+void ControllerHost::record_baseline() {
+  const bool is_recovering = controller_->wants_forced_recovery();
+  if (std::exchange(has_baseline_, is_recovering) || !is_recovering || controller_->is_only_member()) return;
+  const broker::DefinitionWrite record = split_report_.take_baseline();
+  if (settings_.storage.enabled && keeps_definitions()) wal_tracker_.write_definition(record);
+}
+
 void ControllerHost::on_wal_durable(Instant now) {
   while (!pending_persists_.empty() && pending_persists_.front().write <= wal_tracker_.synced_write())
     controller_->on_persisted(pending_persists_.pop_front().sequence, now);
@@ -149,8 +167,11 @@ void ControllerHost::persist_snapshot(const raft::Snapshot& snapshot) {
       return;
     }
   }
-  if (snapshot.bytes) store_divergent(image);
-  if (snapshot.bytes) write_all_definitions(image, store, snapshot.last.index);
+  if (snapshot.bytes) {
+    split_report_.on_snapshot(image, store, registry_.store(), *controller_);
+    store_divergent(image);
+    write_all_definitions(image, store, snapshot.last.index);
+  }
   wal_tracker_.write_definition(cluster::applied_write(
       {snapshot.last, snapshot.configuration, content.applied_proposals, content.removed_nodes}));
 }

@@ -19,6 +19,7 @@
 #include "cluster/membership/membership_service.hpp"
 #include "shard/control/held_replies.hpp"
 #include "shard/control/registry_host.hpp"
+#include "shard/control/split_report.hpp"
 #include "shard/shard_io.hpp"
 #include "shard/shard_settings.hpp"
 #include "shard/storage/queue_manifest.hpp"
@@ -36,7 +37,8 @@ class ControllerHost {
         catalog_(catalog),
         wal_tracker_(wal_tracker),
         replies_(settings.shards),
-        registry_(settings, catalog) {}
+        registry_(settings, catalog),
+        split_report_(settings, catalog) {}
 
   // Starts the controller from its stored state. Must be called once, before the functions below.
   void start(const cluster::RaftStateRecords& records, std::uint64_t seed, Instant now, LogLines& log);
@@ -44,6 +46,7 @@ class ControllerHost {
   const cluster::Controller& controller() const { return *controller_; }
   bool is_started() const { return controller_.has_value(); }
   HeldReplies& replies() { return replies_; }
+  SplitReport& split_report() { return split_report_; }
   RegistryHost& registry() { return registry_; }
   const RegistryHost& registry() const { return registry_; }
 
@@ -170,6 +173,8 @@ class ControllerHost {
   void finish_snapshot(raft::Index index, raft::SnapshotBytes bytes, Instant now);
   void erase_raft_state(const cluster::LogGeneration& generation);
   void persist(const raft::Persist& persist, Instant now);
+  void persist_generation(const cluster::LogGeneration& generation, Instant now);
+  void record_baseline();
   void persist_snapshot(const raft::Snapshot& snapshot);
   void store_divergent(const broker::CatalogImage& next);
   void persist_applied(raft::LogId id);
@@ -204,6 +209,7 @@ class ControllerHost {
   raft::LogId applied_;
   // The log entry after which there are changes that are in neither the log nor a snapshot; 0: none.
   raft::Index unlogged_after_ = 0;
+  bool has_baseline_ = false;  // of the forced recovery that is in progress
   bool has_become_disc_node_ = false;
   bool catalog_ready_ = false;
   bool applies_transient_ = false;  // the last applied command changes nothing that survives a restart
@@ -212,6 +218,7 @@ class ControllerHost {
   Announced announced_;
   HeldReplies replies_;
   RegistryHost registry_;
+  SplitReport split_report_;
   std::vector<std::pair<NodeId, std::string>> control_messages_;
   std::vector<cluster::AdminReply> admin_replies_;
 };

@@ -25,6 +25,7 @@ DeadLetterAttempt DeadLetterPublisher::publish_delayed(const broker::Delivery& h
     return {};
   }
   letter.message = due.message;
+  letter.route = catalog_.route_basis(now);
   letter.unconfirmed = static_cast<std::uint32_t>(found->queues.size());
   letter.due = Due{due.waited_ms};
   const LetterId id = ++last_letter_;

@@ -36,12 +36,18 @@ struct DivergentRecord {
 // How the histories of two logs differ. They share generations up to a last common one, and either may have further
 // ones. "This" log is the one that is discarded.
 struct Divergence {
-  std::vector<EpochSpan> epochs;  // of the generations that only this log has
-  QueueId last_shared_queue;      // queues with higher ids are unknown to the other log
-  EpochSpan common = {};          // this log's epochs of the last common generation
-  Revision common_revision = {};  // this log's last revision of that generation
+  std::vector<EpochSpan> own = {};     // the epochs of the generations that only this log has
+  std::vector<EpochSpan> shared = {};  // this log's epochs of the other generations, the last common one first
+  QueueId last_shared_queue = {};      // queues with higher ids are unknown to the other log
+  Revision common_revision = {};       // this log's last revision of the last common generation
   // How the generations that only the other log has began, the latest first.
   std::vector<broker::GenerationStart> other = {};
+
+  // Whether the other log had missed entries of the common generation when it left it, as after force_boot.
+  bool was_other_behind() const { return !other.empty() && common_revision > other.back().revision; }
+  bool is_other_from_backup() const {
+    return std::ranges::count(other, true, &broker::GenerationStart::is_from_backup) != 0;
+  }
 };
 
 // Returns how the generations of `history` after the last one that `other` has too began, the latest first.
@@ -54,67 +60,51 @@ std::vector<broker::GenerationStart> starts_since_common(const broker::Generatio
   return starts;
 }
 
-// Walks back through the generations that only the discarded log has. Each has assigned the epochs of its offset
-// between its own start and that of its successor, or `last`.
+// Walks back through the generations of the discarded log. Each has assigned the epochs of its offset between its own
+// start and that of its successor, or `last`.
 Divergence compare_generations(const broker::CatalogCounters& former, Epoch last,
                                const broker::GenerationHistory& next) {
-  Divergence found{{}, former.queue};
-  found.common_revision = former.revision;
+  Divergence found{.last_shared_queue = former.queue,
+                   .common_revision = former.revision,
+                   .other = starts_since_common(next, former.generations)};
+  const std::size_t own_count = starts_since_common(former.generations, next).size();
   std::uint64_t offset = former.epoch_offset;
-  for (const broker::GenerationStart& start : starts_since_common(former.generations, next)) {
-    found.epochs.push_back({start.epoch, last, offset});
-    found.last_shared_queue = start.queue;
-    found.common_revision = start.revision;
-    last = start.epoch;
-    offset = start.epoch_offset;
+  for (auto start = former.generations.starts.rbegin(); start != former.generations.starts.rend(); ++start) {
+    const bool is_own = found.own.size() < own_count;
+    (is_own ? found.own : found.shared).push_back({start->epoch, last, offset});
+    if (is_own) {
+      found.last_shared_queue = start->queue;
+      found.common_revision = start->revision;
+    }
+    last = start->epoch;
+    offset = start->epoch_offset;
   }
-  found.common = {{}, last, offset};
-  found.other = starts_since_common(next, former.generations);
-  if (found.other.empty()) return found;
-  found.last_shared_queue = std::min(found.last_shared_queue, found.other.back().queue);
+  found.shared.push_back({{}, last, offset});
+  if (!found.other.empty()) found.last_shared_queue = std::min(found.last_shared_queue, found.other.back().queue);
   return found;
 }
 
-// Whether the queue has moved, in the discarded log, away from all nodes on which the other log expects it. Those that
-// were running have erased their copies.
-bool has_left_its_nodes(const broker::Catalog& former, const broker::QueueDefinition& queue,
-                        const broker::QueueDefinition& there) {
-  const auto has_erased = [&](NodeId node) { return former.node_running(node) && !queue.is_stored_on(node); };
-  return has_erased(there.owner) && std::ranges::all_of(there.in_sync, has_erased);
+// Whether the node has begun one of the generations that only the winner has. Such a node republishes nothing.
+bool is_founder(NodeId node, const Divergence& found, const broker::Catalog& winner) {
+  std::uint64_t offset = winner.counters().epoch_offset;
+  for (const broker::GenerationStart& start : found.other) {
+    if (node && broker::next_epoch_offset(start.epoch_offset, node) == offset) return true;
+    offset = start.epoch_offset;
+  }
+  return false;
 }
 
-// Returns the epochs of the queue of which the other log may lack messages. `winner`: the catalog of that log.
-std::vector<EpochSpan> divergent_epochs(const Divergence& found, const broker::Catalog& former,
-                                        const broker::QueueDefinition& queue, const broker::Catalog& winner) {
-  std::vector<EpochSpan> epochs = found.epochs;
-  if (found.other.empty()) return epochs;
-  // `force_boot` may have run on a node that had missed entries, so the other log has the common generation only up to
-  // its own forced recovery. `fork` is the last epoch of the queue that it knew then; later ones are divergent too.
-  const broker::GenerationStart& start = found.other.back();
-  const broker::QueueDefinition* there = winner.queue(queue.ref.id);
-  const bool is_recorded = there != nullptr;
-  const bool was_mirrored = is_recorded && there->history->fork_epochs.size() >= found.other.size();
-  Epoch fork = is_recorded ? broker::kFirstEpoch : start.epoch;
-  if (was_mirrored) fork = there->history->fork_epochs[there->history->fork_epochs.size() - found.other.size()];
-  if (fork < found.common.last) epochs.push_back({fork, found.common.last, found.common.offset});
-  if (is_recorded && has_left_its_nodes(former, queue, *there)) {
-    epochs.push_back({Epoch(), fork, broker::offset_of(fork)});
-    return epochs;
-  }
-  // The epoch `fork` itself is in both logs. But if a mirror has left the in-sync set here since, the other log's queue
-  // may descend from that mirror, and lack the end of the epoch. Its messages are republished, even if some then arrive
-  // twice.
-  if (was_mirrored && queue.history->reduced_revision > start.revision)
-    epochs.push_back({Epoch(fork.value - 1), fork, broker::offset_of(fork)});
-  // The other log may have deleted the queue because its outdated replica looked empty or unused. The queue's own fork
-  // is then no longer recorded. If that log had missed entries of the common generation, and this one has changed the
-  // queue since, any epoch of that generation may have messages that the other log has never seen.
-  const broker::VhostDefinition* vhost = winner.vhost(queue.vhost);
-  const bool has_changed = found.common_revision > start.revision &&
-                           std::max(queue.history->epoch_revision, queue.history->reduced_revision) > start.revision;
-  if (!is_recorded && has_changed && vhost != nullptr && vhost->was_deleted_conditionally(queue.whole_id()))
-    epochs.push_back({Epoch(), fork, found.common.offset});
-  return epochs;
+// Rule 2 of find_divergent_queues(). `there`: the queue in the winner's catalog, or null.
+bool is_whole_replica_divergent(const Divergence& found, const broker::QueueDefinition& queue,
+                                const broker::QueueDefinition* there, const broker::Catalog& winner, NodeId self) {
+  if (queue.ref.id > found.last_shared_queue) return true;
+  if (there == nullptr && !found.own.empty()) return true;
+  if (found.was_other_behind() && queue.history->changed_revision > found.other.back().revision) return true;
+  if (found.is_other_from_backup()) return there == nullptr || queue.mirrors_version != 0;
+  // A majority confirms for a queue with members, so only its owner is sure to have every message. force_boot may have
+  // made any member the only one.
+  return there != nullptr && there->has_members() && there->history->contested > queue.history->contested &&
+         !there->is_stored_on(self) && !is_founder(queue.owner, found, winner);
 }
 
 std::string encode_record(const DivergentQueue& queue) {
@@ -134,12 +124,6 @@ bool is_in_both(NodeId node, const broker::Catalog& one, const broker::Catalog& 
   return one.node(node) != nullptr && other.node(node) != nullptr && one.node(node)->name == other.node(node)->name;
 }
 
-// Whether the node has begun the latest generation of the other log, whose counters are `of_other`.
-bool has_founded(NodeId node, const Divergence& found, const broker::CatalogCounters& of_other) {
-  return node && !found.other.empty() &&
-         broker::next_epoch_offset(found.other.front().epoch_offset, node) == of_other.epoch_offset;
-}
-
 }  // namespace
 
 bool EpochSpan::contains(Epoch epoch) const {
@@ -149,6 +133,14 @@ bool EpochSpan::contains(Epoch epoch) const {
 bool DivergentQueue::is_divergent(Position position) const {
   const Epoch epoch = broker::epoch_of(position);
   return is_new || std::ranges::any_of(epochs, [epoch](const EpochSpan& span) { return span.contains(epoch); });
+}
+
+std::optional<DiscardedChanges> find_discarded_changes(const broker::CatalogCounters& former,
+                                                       const broker::GenerationHistory& next) {
+  const Divergence found = compare_generations(former, {}, next);
+  if (found.own.empty() && !found.was_other_behind()) return std::nullopt;
+  const std::vector<std::uint64_t>& ids = former.generations.ids;
+  return DiscardedChanges{!found.own.empty(), found.own.size() < ids.size() ? ids.rbegin()[found.own.size()] : 0};
 }
 
 std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former, const broker::CatalogImage& next,
@@ -168,18 +160,26 @@ std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former,
     return queues;
   Divergence found = compare_generations(counters, last, of_winner.generations);
   // The power loss may have taken the beginning of a generation of this node, too.
-  if (last > known) found.epochs.push_back({known, last, broker::next_epoch_offset(counters.epoch_offset, self)});
+  if (last > known) found.own.push_back({known, last, broker::next_epoch_offset(counters.epoch_offset, self)});
   former.for_each_vhost([&](const broker::VhostDefinition& vhost) {
     former.for_each_queue_and_partition(vhost.id, [&](const broker::QueueDefinition& definition) {
       if (!definition.is_stored_on(self)) return;
-      DivergentQueue queue{vhost.name, definition, last, divergent_epochs(found, former, definition, winner),
-                           definition.ref.id > found.last_shared_queue};
+      DivergentQueue queue{vhost.name, definition, last, found.own};
+      const broker::QueueDefinition* there = winner.queue(definition.ref.id);
+      const EpochSpan& common = found.shared.front();
+      if (is_whole_replica_divergent(found, definition, there, winner, self)) {
+        queue.is_new = there == nullptr || definition.ref.id > found.last_shared_queue;
+        queue.epochs.insert(queue.epochs.end(), found.shared.begin(), found.shared.end());
+      } else if (!found.other.empty() && definition.ref.epoch < common.last) {
+        // It may also have taken a change of this queue's epoch.
+        queue.epochs.push_back({definition.ref.epoch, common.last, common.offset});
+      }
       const Epoch highest = std::max(definition.ref.epoch, definition.mirrors_version == 0 ? Epoch() : stored_epoch);
       std::erase_if(queue.epochs, [&](const EpochSpan& span) { return span.after >= highest; });
       if (!queue.is_new && queue.epochs.empty()) return;
-      // The founder of the winning generation republishes nothing. If it lacks its own queue, it has lost its data.
-      const bool has_owner_lost_it = queue.is_new && has_founded(definition.owner, found, of_winner);
-      if (has_owner_lost_it || !is_in_both(definition.owner, former, winner)) queue.definition.owner = self;
+      const NodeId owner = definition.owner;
+      if (!former.node_reachable(owner) || !is_in_both(owner, former, winner) || is_founder(owner, found, winner))
+        queue.definition.owner = self;
       queue.key = key_of(queue);
       queues.push_back(std::move(queue));
     });

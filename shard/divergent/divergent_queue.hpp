@@ -43,7 +43,7 @@ struct DivergentQueue {
   broker::QueueDefinition definition;  // from the discarded generation; find_divergent_queues() may change the owner
   Epoch last_epoch = {};               // the last epoch of the discarded generation
   std::vector<EpochSpan> epochs = {};  // the epochs whose messages are divergent
-  bool is_new = false;                 // the winning generation never had the queue, so all its messages are divergent
+  bool is_new = false;                 // the winning generation lacks the queue, so all its messages are divergent
   // The key of this record in the store's catalog table. Records with different contents have different keys, so a
   // later record never overwrites an earlier one.
   std::string key = {};
@@ -51,10 +51,29 @@ struct DivergentQueue {
   bool is_divergent(Position position) const;
 };
 
+// What a node gives up when it follows another generation.
+struct DiscardedChanges {
+  bool has_own_generation = false;      // otherwise the winner had only missed entries
+  std::uint64_t common_generation = 0;  // the last one of both logs; see broker::GenerationHistory::current()
+};
+
+// Returns nothing if the log with the history `next` contains every change of the catalog with these counters.
+std::optional<DiscardedChanges> find_discarded_changes(const broker::CatalogCounters& former,
+                                                       const broker::GenerationHistory& next);
+
 // Returns the queues for which node `self` may hold divergent messages when the catalog `next` replaces `former`; none
-// if both belong to the same generation. If a queue's owner is not in `next`, or has lost the queue, it will never
-// republish, so `self` becomes the owner in the returned definition. `stored_epoch`: the highest epoch of any message
-// that recovery found. After a power loss, the stored catalog may lag behind this epoch.
+// if both belong to the same generation. When in doubt, a message is divergent, because that costs only a duplicate:
+//
+//   1. The epochs of a discarded generation are divergent. The winner has never seen them.
+//   2. The whole replica is divergent if the winner's queue may lack even older messages: the winner has no such queue,
+//      or it continued from a replica that was out of date. That is so if it had missed a change of the queue's owner
+//      or in-sync set before the split, comes from a backup, or has given up the other members of the queue.
+//
+// A node that has only crashed and returned has no generation of its own, and drops a queue that the winner has
+// deleted.
+//
+// If a queue's owner may never republish, `self` becomes the owner in the returned definition. `stored_epoch`: the
+// highest epoch of any message that recovery found. After a power loss, the stored catalog may lag behind this epoch.
 std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former, const broker::CatalogImage& next,
                                                   NodeId self, Epoch stored_epoch);
 

@@ -91,10 +91,6 @@ void DivergentReplay::add(HeldMessages& held, const Now& now, const HostEffects&
   schedule(channel, replay, 0);
 }
 
-void DivergentReplay::on_generation_changed() {
-  for (auto& [channel, replay] : replays_) replay.target = {};
-}
-
 void DivergentReplay::on_queue_changed(const broker::QueueDefinition& queue) {
   for (auto& [channel, replay] : replays_) {
     const HeldMessages& held = replay.held;
@@ -137,7 +133,6 @@ Instant DivergentReplay::step(QueueReplay& replay, const Now& now, std::vector<b
       vhost == nullptr ? nullptr : find_successor(catalog_, vhost->id, held.queue.definition);
   if (queue == nullptr) return on_missing_target(replay, now, effects);
   queue = &broker::partition_at(catalog_, *queue, held.queue.definition.partitioning->number);
-  replay.target = queue->whole_id();
   if (const broker::NodeDefinition* owner = catalog_.node(queue->owner)) replay.result.owner = owner->name;
   if (!catalog_.node_reachable(queue->owner)) {
     held.obstacle = ReplayObstacle::owner_away;
@@ -158,20 +153,13 @@ Instant DivergentReplay::step(QueueReplay& replay, const Now& now, std::vector<b
   return publish(replay, *queue, now.instant_ms, commands, effects.loads);
 }
 
-// No queue has the name. A durable queue is declared again if only the discarded generation had it, or if it was
-// deleted as empty or unused, which these messages disprove. Any other queue was deleted on purpose, or has ended with
-// its generation, and its messages are dropped.
+// No queue has the name. A durable queue is always declared again: whoever deleted it did not know of these messages.
+// Any other queue has ended with its generation, and its messages are dropped.
 Instant DivergentReplay::on_missing_target(QueueReplay& replay, const Now& now, const HostEffects& effects) {
   HeldMessages& held = replay.held;
   const broker::QueueDefinition& former = held.queue.definition;
   const broker::VhostDefinition* vhost = catalog_.find_vhost(held.queue.vhost);
-  const bool never_existed = !replay.target && held.queue.is_new;
-  // A later entry of the log may still declare the queue.
-  const bool is_behind = !replay.target && !held.queue.is_new && catalog_.counters().queue < former.ref.id;
-  const bool was_deleted_conditionally =
-      vhost != nullptr && vhost->was_deleted_conditionally(replay.target ? replay.target : former.whole_id());
-  const bool is_declared_again = (never_existed || was_deleted_conditionally) && former.survives_restart();
-  if (!is_behind && !is_declared_again) {
+  if (!former.survives_restart()) {
     removals_.record(broker::RemovalReason::divergent_discarded, former, held.queue.vhost, held.count);
     replay.result.lost += held.count;
     replay.result.owner.clear();
@@ -180,9 +168,9 @@ Instant DivergentReplay::on_missing_target(QueueReplay& replay, const Now& now, 
   }
   held.obstacle = vhost == nullptr ? ReplayObstacle::no_vhost : ReplayObstacle::no_queue;
   // Two kinds of queue are not declared here, and wait for their application. A delayed exchange without its bindings
-  // would drop the messages. A queue whose arguments this ram node does not know would lack its limits and its
+  // would drop the messages. A queue whose arguments an older version has not stored would lack its limits and its
   // dead-letter exchange, and refuse the application's own declaration.
-  if (is_declared_again && vhost != nullptr && !former.is_delayed() && !former.lacks_arguments)
+  if (vhost != nullptr && !former.is_delayed() && !former.lacks_arguments)
     effects.proposals.push_back({{}, {}, declaration_like(former, vhost->id, self_)});
   return now.instant_ms + kDeclareRetry_ms;
 }
@@ -269,7 +257,7 @@ void DivergentReplay::on_ended(QueueReplay& replay, ConfirmedPublisher::EndedPub
   using enum ConfirmedPublisher::Outcome;
   for (ConfirmedPublisher::EndedPublish& one : ended) {
     const Position position = one.publish.tag;
-    // A publish to a queue that no longer exists is confirmed and dropped, so such a confirm does not count.
+    // A confirm does not count if the queue is gone by now: its deletion has not waited for these messages.
     const broker::QueueDefinition* queue = catalog_.queue(one.queue);
     if (one.outcome == confirmed && queue != nullptr) {
       replay.settled.push_back({position, position});

@@ -1,8 +1,8 @@
 // Republishes divergent messages to the queue that now has the name of their original queue, and removes each message
 // once it is confirmed (docs/internals/two-node-split.md, step 5).
 //
-// The original publishers have received confirms, so a message is dropped only if the target queue is deleted
-// unconditionally or the disk is damaged: a replay waits for as long as the owner is unavailable or rejects messages.
+// The original publishers have received confirms, so a message is dropped only if its queue was transient and is
+// gone, or the disk is damaged: a replay waits for as long as the owner is unavailable or rejects messages.
 // Every message is flagged as redelivered, because the discarded generation may have delivered it, and an earlier
 // attempt may have arrived.
 #pragma once
@@ -49,9 +49,6 @@ class DivergentReplay {
   // Begins to republish messages that were just added to the DivergentMessages. If there are none, `held` is erased at
   // once.
   void add(HeldMessages& held, const Now& now, const HostEffects& effects);
-  // Call when the catalog of another generation has replaced the current one. A target queue that is missing afterward
-  // was not necessarily deleted.
-  void on_generation_changed();
   // Call when a queue is created or changed. A replay that waits for a queue of this name resumes immediately, because
   // a queue with a short x-expires would be gone again before the next attempt.
   void on_queue_changed(const broker::QueueDefinition& queue);
@@ -87,9 +84,6 @@ class DivergentReplay {
     std::vector<broker::PositionRange> settled = {};               // confirmed or unreadable, and not removed yet
     std::map<Position, broker::MessageRef> loaded = {};            // unsent messages of the chunks that were read
     std::optional<broker::ChunkKey> reading = {};
-    // The whole_id() of the queue last found under the target name. If it is set and the name no longer exists, that
-    // queue was deleted.
-    QueueId target = {};
     std::size_t window = 0;  // limit on unconfirmed messages; 1 after a rejection, then grows with each confirm
     Instant retry_at = 0;    // nothing is published before this time, after a rejection
     Instant rejected_since = kNever;  // the time of the first rejection since the last confirm

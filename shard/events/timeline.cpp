@@ -14,6 +14,10 @@ std::string timeline_text(const cluster::NetsplitChange& event) {
   return fmt::format("A {}partition from node {} {}", event.partial ? "partial " : "", event.node,
                      event.began ? "began" : "ended");
 }
+std::string timeline_text(const cluster::SplitResolved& event) {
+  return fmt::format("A split brain ended: node {} won, and node {} discarded its definitions", event.winner,
+                     event.loser);
+}
 std::string timeline_text(const cluster::PauseChange& event) {
   return event.paused ? "This node paused" : "This node resumed";
 }

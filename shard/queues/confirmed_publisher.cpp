@@ -9,8 +9,13 @@ namespace warren::shard {
 void ConfirmedPublisher::publish(SessionRef session, const broker::QueueDefinition& queue, Publish publish, Instant now,
                                  std::vector<broker::AddressedCommand>& commands) {
   ++last_sequence_;
-  commands.push_back({queue.ref, broker::Enqueue{publish.message, session, channel_, last_sequence_,
-                                                 publish.redelivered, publish.origin}});
+  commands.push_back({queue.ref, broker::Enqueue{.message = publish.message,
+                                                 .publisher = session,
+                                                 .channel = channel_,
+                                                 .sequence = last_sequence_,
+                                                 .redelivered = publish.redelivered,
+                                                 .origin = publish.origin,
+                                                 .route = publish.route}});
   sent_.emplace(
       last_sequence_,
       SentPublish{.publish = std::move(publish), .queue = queue.ref.id, .sent_at = now, .owner = queue.owner});

@@ -25,6 +25,7 @@ class ConfirmedPublisher {
     bool redelivered = false;
     std::uint64_t tag = 0;  // opaque; lets the caller identify the publish
     broker::PublishOrigin origin = broker::PublishOrigin::client;
+    broker::RouteBasis route = {};  // by default, the publish is rejected if its queue is missing
   };
   enum class Outcome : std::uint8_t {
     confirmed,

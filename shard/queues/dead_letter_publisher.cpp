@@ -124,7 +124,8 @@ DeadLetterAttempt DeadLetterPublisher::publish_at_most_once(const broker::DeadLe
     found->cycles += std::exchange(found->queues, {}).size();
   record_undelivered(letter.queue, *found);
   for (const QueueDefinition* to : found->queues)
-    once_publisher_.publish_once(self_, *to, {found->message}, now.instant_ms, effects.queue_commands);
+    once_publisher_.publish_once(self_, *to, {.message = found->message, .route = catalog_.route_basis(now.instant_ms)},
+                                 now.instant_ms, effects.queue_commands);
   return attempt;
 }
 
@@ -169,20 +170,21 @@ void DeadLetterPublisher::publish_routed(const broker::Delivery& dead,
   }
   record_undelivered(source, found);
   letter.message = found.message;
+  letter.route = catalog_.route_basis(now.instant_ms);
   std::vector<const QueueDefinition*> durable;
   for (const QueueDefinition* to : found.queues)
     if (to->survives_restart())
       durable.push_back(to);
     else
-      once_publisher_.publish_once(self_, *to, {found.message, dead.redelivered}, now.instant_ms,
-                                   effects.queue_commands);
+      once_publisher_.publish_once(self_, *to,
+                                   {.message = found.message, .redelivered = dead.redelivered, .route = letter.route},
+                                   now.instant_ms, effects.queue_commands);
   if (durable.empty()) return ack(letter, effects.queue_commands);
   letter.unconfirmed = static_cast<std::uint32_t>(durable.size());
   letter.origin = from;
   letter.vhost = from->vhost;
   letter.footprint_bytes = static_cast<std::uint32_t>(letter.message->footprint_bytes());
   letter.died_at_s = now.wall_s;
-  letter.has_stale_route = catalog_.standing().is_stale(now.instant_ms);
   bytes_.add(letter.vhost, letter.footprint_bytes);
   const LetterId id = ++last_letter_;
   letters_.emplace(id, std::move(letter));
@@ -196,7 +198,10 @@ void DeadLetterPublisher::publish_routed(const broker::Delivery& dead,
 
 void DeadLetterPublisher::send(LetterId id, const QueueDefinition& target, bool repeated, Instant now,
                                std::vector<AddressedCommand>& queue_commands) {
-  publisher_.publish_unkept(self_, target, {letters_.at(id).message, repeated, id}, now, queue_commands);
+  const Letter& letter = letters_.at(id);
+  publisher_.publish_unkept(self_, target,
+                            {.message = letter.message, .redelivered = repeated, .tag = id, .route = letter.route}, now,
+                            queue_commands);
 }
 
 // ---- confirms and rejections ----
@@ -231,10 +236,9 @@ void DeadLetterPublisher::on_confirmed(QueueId target, LetterId id, Instant now,
   send_deferred(target, kSentPerConfirm, now, queue_commands);
 }
 
-// If the route was stale, a new queue may have replaced the target before the message died.
 void DeadLetterPublisher::on_target_gone(QueueId target, LetterId id, std::vector<AddressedCommand>& queue_commands) {
   Letter& letter = letters_.at(id);
-  letter.needs_new_route = letter.has_stale_route;
+  letter.needs_new_route = catalog_.explain_absence(letter.route) == broker::Absence::unknown;
   if (!letter.needs_new_route) removals_.record(RemovalReason::queue_gone, target);
   finish(id, !letter.needs_new_route, queue_commands);
 }

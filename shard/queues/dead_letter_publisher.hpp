@@ -154,10 +154,10 @@ class DeadLetterPublisher {
     std::vector<QueueId> recalled_for = {};               // the target queues that wait for a recall of the message
     VhostId vhost = {};                                   // not set for a due message
     std::uint32_t unconfirmed = 0;                        // number of target queues that have not confirmed yet
-    bool source_moved = false;     // the source queue resends the message itself, if it still has it
-    bool incomplete = false;       // publishing to some target was abandoned, so the message must not be acked
-    bool has_stale_route = false;  // the node's definitions may have been out of date when it routed the letter
-    bool needs_new_route = false;  // a target of that stale route is gone, so the source queue must send it again
+    bool source_moved = false;  // the source queue resends the message itself, if it still has it
+    bool incomplete = false;    // publishing to some target was abandoned, so the message must not be acked
+    broker::RouteBasis route = {};
+    bool needs_new_route = false;  // a target is missing for an unknown reason, so the source queue must send it again
     std::optional<Due> due = {};   // set for a due message, empty for a dead letter
   };
   // The dead letters that wait for one target queue, after that queue has rejected some or a confirm may have been

@@ -115,7 +115,10 @@ void DeadLetterPublisher::publish_recalled(const broker::Delivery& dead, Instant
         queue == nullptr ? nullptr : &broker::current_partition(catalog_, *queue, *message);
     if (queue != nullptr && current == queue) {
       backlog->second.resent.insert(id);
-      publisher_.publish_unkept(self_, *queue, {message, recalled.mapped(), id}, now, queue_commands);
+      publisher_.publish_unkept(
+          self_, *queue,
+          {.message = message, .redelivered = recalled.mapped(), .tag = id, .route = letters_.at(id).route}, now,
+          queue_commands);
       continue;
     }
     backlog->second.resend_bytes -= weight;

@@ -26,13 +26,20 @@ std::string automatic_deletion_text(const broker::Catalog& catalog, const broker
                                                             : "it is auto-delete and its last consumer has left");
 }
 
-// Returns a node whose replica may have messages that damage has taken from the queue, or null. Until that replica is
-// merged, the queue cannot know whether it is empty.
-const broker::NodeDefinition* find_node_with_missing_messages(const broker::Catalog& catalog,
-                                                              const broker::QueueDefinition& queue) {
+// Returns why the queue cannot know whether the conditions of the request hold; empty: it can.
+std::string why_unsure_of_conditions(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
+                                     const broker::DeletionRequest& request) {
+  if ((request.if_empty || request.if_unused) && catalog.standing().has_rejoining_peer)
+    return "cannot check if-unused or if-empty while a node is rejoining after a network partition; try again";
+  if (!request.if_empty) return {};
+  // Another replica may have messages that damage has taken from the queue.
   for (const NodeId node : queue.retained->protected_nodes())
-    if (broker::may_have_lost_messages(queue, node) && catalog.node(node) != nullptr) return catalog.node(node);
-  return nullptr;
+    if (broker::may_have_lost_messages(queue, node) && catalog.node(node) != nullptr)
+      return fmt::format(
+          "cannot check if-empty, because node {} may have messages that are missing from the queue; start that node "
+          "first",
+          catalog.node(node)->name);
+  return {};
 }
 
 }  // namespace
@@ -40,12 +47,9 @@ const broker::NodeDefinition* find_node_with_missing_messages(const broker::Cata
 void QueueDeletions::start(broker::DeletionRequest request, DeletionEffects effects) {
   // A snapshot may lack a queue that is still here. The command then has no effect, but it has a result.
   const broker::QueueDefinition* queue = catalog_.queue(request.queue.id);
-  const bool must_be_empty = request.if_empty && queue != nullptr;
-  if (const auto* node = must_be_empty ? find_node_with_missing_messages(catalog_, *queue) : nullptr) {
-    set_deletion_failed(std::get<broker::DeleteReply>(request.reply->event),
-                        fmt::format("cannot check if-empty, because node {} may have messages that are missing from "
-                                    "the queue; start that node first",
-                                    node->name));
+  if (const std::string why = queue == nullptr ? "" : why_unsure_of_conditions(catalog_, *queue, request);
+      !why.empty()) {
+    set_deletion_failed(std::get<broker::DeleteReply>(request.reply->event), why);
     return effects.events.push_back(*std::move(request.reply));
   }
   const broker::QueueDefinition* first = first_partition(request.queue.id);

@@ -51,8 +51,8 @@ class QueueDeletions {
   bool is_in_doubt(QueueId queue) const { return contains(queue) && running_.find(queue)->is_in_doubt; }
 
   // Proposes the queue's deletion to the controller, unless one is already in progress. Either way, the reply to the
-  // request waits for the result. A partition only agrees to the deletion, and replies immediately. A deletion with
-  // if-empty is refused while another node may have the only copy of a message that damage has taken from the queue.
+  // request waits for the result. A partition only agrees to the deletion, and replies immediately. A conditional
+  // deletion is refused while another node may have messages or consumers of which the queue does not know.
   void start(broker::DeletionRequest request, DeletionEffects effects);
   // Whether the partition has agreed to a deletion, and one of the commands would violate its if-empty or if-unused
   // condition.

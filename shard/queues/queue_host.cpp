@@ -284,6 +284,7 @@ broker::QueueEffects QueueHost::queue_effects(LocalQueue& hosted, const HostEffe
           .replication = commit.mirror_records,
           .dead_letters_full = hosted.dead_letters != nullptr && dead_letters_.is_full(hosted.dead_letters->vhost),
           .dead_letters_held = dead_letters_.is_held(hosted),
+          .is_kept_until = hosted.is_durable && !hosted.is_exclusive ? catalog_.standing().keeps_queues_until : 0,
           .majority = hosted.candidate() != nullptr ? broker::Majority::lost : majority,
           .phase = phase_of(hosted, majority),
           .wait_limit_ms = gate_.wait_limit_ms(),

@@ -173,7 +173,6 @@ void QueueReconciler::execute(const CompareGenerations& action, const Now& now, 
   if (!change_) change_.emplace(GenerationChange{action.last_epoch});
   change_->last_epoch = action.last_epoch;
   change_->deadline_ms = now.instant_ms + kNewLogTimeout_ms;
-  replay_.on_generation_changed();
 }
 
 void QueueReconciler::execute(const ReviewMissingQueue& action, const Now&, HostEffects effects) {

@@ -11,8 +11,7 @@ void Forwarder::forward(broker::AddressedCommand& addressed) {
   const broker::QueueDefinition* queue = catalog_.queue(addressed.to.id);
   auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command);
   if (queue == nullptr) {
-    const bool is_nacked = enqueue != nullptr && enqueue->has_stale_route && enqueue->wants_confirm();
-    if (enqueue != nullptr && !is_nacked) removals_.record(broker::RemovalReason::queue_gone, addressed.to.id);
+    if (enqueue != nullptr) return answer_for_missing_queue(addressed.to.id, *enqueue);
     return broker::reply_undeliverable(addressed.to, addressed.command, pending_.session_events);
   }
   // The resender sends it to the new owner itself.
@@ -34,6 +33,19 @@ void Forwarder::forward(broker::AddressedCommand& addressed) {
   sender_.send(owner, std::move(addressed));
   if (sender_.full() && sender_.windows().full(owner) && !sessions_.use_own_credit(publisher, bytes))
     sessions_.pause_publisher(publisher, owner);
+}
+
+void Forwarder::answer_for_missing_queue(QueueId queue, const broker::Enqueue& publish) {
+  const bool is_confirmed = catalog_.explain_absence(publish.route) == broker::Absence::deleted_since;
+  if (is_confirmed || !publish.wants_confirm()) removals_.record(broker::RemovalReason::queue_gone, queue);
+  const std::uint64_t sequence = publish.sequence;
+  if (sequence == 0) return;
+  if (is_confirmed)
+    pending_.session_events.push_back(
+        {publish.publisher, broker::PublishConfirmed{publish.channel, sequence, sequence}});
+  else
+    pending_.session_events.push_back(
+        {publish.publisher, broker::PublishRejected{publish.channel, sequence, sequence}});
 }
 
 void Forwarder::send_replication() {

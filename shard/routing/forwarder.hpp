@@ -31,6 +31,7 @@ class Forwarder {
   void deliver_session_messages();
 
  private:
+  void answer_for_missing_queue(QueueId queue, const broker::Enqueue& publish);
   void forward(ShardAddress to, broker::SessionMessage message);
 
   const ShardSettings& settings_;

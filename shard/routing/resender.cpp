@@ -66,7 +66,8 @@ std::optional<ShardAddress> Resender::number(broker::Enqueue& publish, const bro
                            .first_sent_in = producer.is_held ? Epoch() : queue.ref.epoch,
                            .redelivered = publish.redelivered,
                            .origin = publish.origin,
-                           .needs_wal = publish.needs_wal});
+                           .needs_wal = publish.needs_wal,
+                           .route = publish.route});
   publish = numbered(*id, producer, producer.kept.size() - 1);
   return producer.is_held ? std::nullopt : std::optional(producer.owner);
 }
@@ -79,6 +80,7 @@ broker::Enqueue Resender::numbered(ProducerId id, const Producer& producer, std:
           .redelivered = producer.kept[index].redelivered,
           .origin = producer.kept[index].origin,
           .needs_wal = producer.kept[index].needs_wal,
+          .route = producer.kept[index].route,
           .starts = index == 0,
           .is_awaited = producer.kept[index].sequence != 0};
 }

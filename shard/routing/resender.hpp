@@ -101,6 +101,7 @@ class Resender {
     broker::PublishOrigin origin = broker::PublishOrigin::client;
     bool needs_wal = false;
     bool is_answered = false;
+    broker::RouteBasis route = {};
   };
   struct Producer {
     QueueRef queue;  // with the epoch of `owner`

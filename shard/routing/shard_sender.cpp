@@ -83,7 +83,9 @@ void ShardSender::charge_publish(ShardAddress to, const broker::Message& message
 
 void ShardSender::send(ShardAddress to, broker::AddressedCommand&& addressed) {
   if (auto* enqueue = std::get_if<broker::Enqueue>(&addressed.command)) {
-    enqueue->has_stale_route |= has_stale_routes_;
+    // A peer is not told the generation of a route, and would take it for its own.
+    if (to.node != node_ && enqueue->route.explain_absence(generation_) == broker::Absence::unknown)
+      enqueue->route = {};
     charge_publish(to, *enqueue->message);
     if (enqueue->sequence == 0 && to.node != node_) windows_.add_unconfirmed(to.node, addressed.to.id);
   }

@@ -35,10 +35,10 @@ class ShardSender {
         bulk_window_bytes_(bulk_window_bytes),
         peer_batch_bytes_(peer_batch_bytes) {}
 
-  // Must be called at the start of a step of the shard.
-  void begin_step(Instant now, const broker::Standing& standing) {
+  // Must be called at the start of a step of the shard. `generation`: that of its catalog.
+  void begin_step(Instant now, std::uint64_t generation) {
     now_ms_ = now;
-    has_stale_routes_ = standing.is_stale(now);
+    generation_ = generation;
   }
 
   // The shard that hosts the queue on this node; all shards compute the same result. For a queue on another node, the
@@ -88,6 +88,9 @@ class ShardSender {
   // Reports that the stored DivergentQueue with this key is obsolete.
   void report_replayed(ShardIndex controller, std::string key) {
     batches_[controller].replayed_keys.push_back(std::move(key));
+  }
+  void report_use(ShardIndex controller, std::uint64_t generation) {
+    batches_[controller].used_generation = generation;
   }
 
   // Records that a batch from `to` with this many flow-controlled bytes was accepted. return_credit() returns the bytes
@@ -155,7 +158,7 @@ class ShardSender {
   std::size_t peer_batch_bytes_;
   std::map<NodeId, BulkWindow> bulk_windows_;
   Instant now_ms_ = 0;
-  bool has_stale_routes_ = false;  // see Enqueue::has_stale_route
+  std::uint64_t generation_ = 0;
   std::vector<NodeId> announced_unreachable_;
   broker::PeerStates announced_peers_;
   SickDisks announced_sick_disks_;

@@ -121,6 +121,8 @@ class SessionHost {
   // Ends the step of every session that has had input since the last call. Returns false if there was no such session.
   bool end_steps();
   // The client events that sessions have produced for amq.rabbitmq.event. The shard must take them in each step.
+  // Whether any session has served a user since the last call.
+  bool take_served_user() { return std::exchange(context_.has_served_user, false); }
   std::vector<broker::session::ClientEvent>& events() { return context_.events; }
   // Stops attributing outgoing commands to a session, until a session receives input again. If the previous sender has
   // sent more commands than one step can process, the surplus is deferred to its later turns.

@@ -66,13 +66,13 @@ QueueManifest::Writes QueueManifest::erase() {
 void QueueManifest::put_queue(const broker::QueueDefinition& queue, const broker::Catalog& catalog, Writes& kept) {
   if (!queue.survives_restart()) return;
   broker::QueueDefinition entry = queue;
-  entry.arguments = fixed_arguments(queue.arguments);
-  entry.lacks_arguments |= entry.arguments.size() != queue.arguments.size();
   broker::VhostDefinition vhost{queue.vhost, catalog.vhost(queue.vhost)->name};
   if (!queue.is_stored_on(self_)) {
     vhost = {kOtherNodesVhost, std::string(kOtherNodesVhostName)};
     entry.vhost = kOtherNodesVhost;
     entry.name = std::to_string(queue.ref.id.value);
+    entry.arguments = fixed_arguments(queue.arguments);
+    entry.lacks_arguments |= entry.arguments.size() != queue.arguments.size();
   }
   put(broker::vhost_key(vhost.id), broker::encode(vhost), kept);
   put(broker::queue_key(queue.ref.id), broker::encode(entry), kept);

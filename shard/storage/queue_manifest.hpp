@@ -2,7 +2,7 @@
 // to their queues, and to find the other nodes (decision 16).
 //
 // The manifest is a catalog in a disc node's format, so recovery needs only one code path. It contains the nodes, the
-// counters, and the name and vhost of each durable queue that this node owns or mirrors. Other durable queues are
+// counters, and the definition and vhost of each durable queue that this node owns or mirrors. Other durable queues are
 // listed with numbers only, because the disk may hold their messages too: another shard's WAL can be ahead of the
 // manifest, and a node that is marked down keeps its former mirrors. Recovery erases the messages of unlisted queues.
 #pragma once

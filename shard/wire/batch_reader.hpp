@@ -57,10 +57,10 @@ class BatchReader {
     value = byte != 0;
     if (byte > 1) reader_.mark_invalid();
   }
-  void flags(bool& first, bool& second) {
+  void flag_and_route(bool& value, broker::RouteBasis& route) {
     const std::uint8_t byte = reader_.octet();
-    first = (byte & 1) != 0;
-    second = (byte & 2) != 0;
+    value = (byte & 1) != 0;
+    route = (byte & 2) != 0 ? broker::RouteBasis() : broker::RouteBasis::current_on_peer();
     if (byte > 3) reader_.mark_invalid();
   }
   void status(broker::RequestStatus& value) {

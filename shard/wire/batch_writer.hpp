@@ -75,8 +75,10 @@ class BatchWriter {
     at_ = broker::put_varint(at_, number < 0 ? ~shifted : shifted);
   }
   void flag(bool value) { *at_++ = value ? 1 : 0; }
-  // Packs two flags into one byte, which is that of flag(first) unless `second` is set.
-  void flags(bool first, bool second) { *at_++ = static_cast<char>((first ? 1 : 0) | (second ? 2 : 0)); }
+  // Packs a flag and whether the route is known into one byte.
+  void flag_and_route(bool value, broker::RouteBasis route) {
+    *at_++ = static_cast<char>((value ? 1 : 0) | (route.is_known() ? 0 : 2));
+  }
   void status(broker::RequestStatus value) { flag(value != broker::RequestStatus::processed); }
   void number_or_none(const std::optional<std::uint64_t>& value) {
     flag(value.has_value());

@@ -79,7 +79,7 @@ void message_fields(Of<broker::Enqueue> auto& item, auto& visit) {
   visit.session(item.publisher);
   visit.channel(item.channel);
   visit.number(item.sequence);
-  visit.flags(item.redelivered, item.has_stale_route);
+  visit.flag_and_route(item.redelivered, item.route);
   visit.choice(item.origin, broker::PublishOrigin::broker);
   if (!item.is_numbered()) return;
   visit.flag(item.starts);

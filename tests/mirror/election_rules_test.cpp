@@ -11,9 +11,9 @@
 #include <variant>
 #include <vector>
 
+#include "tests/broker/catalog/peer_states.hpp"
 #include "tests/broker/queue/queue_fixture.hpp"
 #include "tests/broker/session/surroundings.hpp"
-#include "tests/broker/catalog/peer_states.hpp"
 
 namespace warren::election_rules_test {
 

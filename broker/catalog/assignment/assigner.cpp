@@ -9,6 +9,7 @@
 #include "broker/catalog/assignment/member_commands.hpp"
 #include "broker/catalog/assignment/mirror_spec.hpp"
 #include "broker/catalog/assignment/zones.hpp"
+#include "broker/catalog/previous_release.hpp"
 
 namespace warren::broker {
 namespace {
@@ -38,8 +39,8 @@ void elect_owner(QueueAssignment& assignment, bool allow_unsynced) {
 }
 
 // Returns `next` without its change of the owner. The catalog does not take a queue from a running owner, which would
-// nack the publishes that wait there. That owner transfers the queue itself (ReplicatedCatalog::preferred_owner), and until then
-// the future owner stays a mirror.
+// nack the publishes that wait there. That owner transfers the queue itself (ReplicatedCatalog::preferred_owner), and
+// until then the future owner stays a mirror.
 QueueAssignment until_transferred(const QueueAssignment& current, const QueueAssignment& next) {
   const auto stays = [&](NodeId node) { return node == next.owner || contains(next.mirrors, node); };
   QueueAssignment assignment{current.owner};
@@ -84,7 +85,8 @@ void settle_move(const ReplicatedCatalog& catalog, QueueAssignment& assignment) 
 
 // The catalog sees no messages, so it cannot know whether a node that loses its place has the last copy of one. A
 // member needs no such care: it leaves only when its owner proposes that.
-RetainedCopies retained_after(const ReplicatedCatalog& catalog, const QueueDefinition& queue, const QueueAssignment& next) {
+RetainedCopies retained_after(const ReplicatedCatalog& catalog, const QueueDefinition& queue,
+                              const QueueAssignment& next) {
   RetainedCopies copies = *queue.retained;
   if (catalog.feature_level() >= kRetainedCopies.level && queue.survives_restart() && !queue.has_members()) {
     copies.former_mirrors.push_back(queue.owner);
@@ -170,8 +172,9 @@ NodeId ReplicatedCatalog::preferred_owner(QueueId id) const {
   return next == owner || node(next)->health != NodeHealth::healthy ? NodeId() : next;
 }
 
-QueueAssignment ReplicatedCatalog::Assigner::preferred_assignment(const ReplicatedCatalog& catalog, const QueueDefinition& queue,
-                                                        const MirrorSpec& spec, const QueueAssignment& current) {
+QueueAssignment ReplicatedCatalog::Assigner::preferred_assignment(const ReplicatedCatalog& catalog,
+                                                                  const QueueDefinition& queue, const MirrorSpec& spec,
+                                                                  const QueueAssignment& current) {
   Nodes running;
   for (const auto& node : catalog.nodes_) {
     const bool is_assigned = node->id == current.owner || contains(current.mirrors, node->id);
@@ -199,11 +202,7 @@ void ReplicatedCatalog::Assigner::apply(QueueRecord& queue, QueueAssignment assi
     definition.retained.edit() = std::move(copies);
   if (definition.owner != assignment.owner) bump_epoch(queue, assignment.owner);
   if (definition.mirrors == assignment.mirrors && definition.in_sync == assignment.in_sync && is_same_move) return;
-  // A mirror that leaves the in-sync set within an epoch misses later messages of that epoch. If a forced recovery
-  // continues from its copy, the other side must know that (shard/divergent/divergent_queue).
-  const auto leaves = [&](NodeId node) { return !contains(assignment.in_sync, node); };
-  if (definition.history->epoch_revision != next_revision() && std::ranges::any_of(definition.in_sync, leaves))
-    definition.history.edit().reduced_revision = next_revision();
+  if (definition.in_sync != assignment.in_sync) record_change(definition);
   if (!definition.has_members() && !definition.mirrors.empty() && assignment.mirrors.empty())
     definition.unmirrored_epoch = definition.ref.epoch;
   changes_.push_back(MirrorsChanged{definition.ref.id, std::exchange(definition.mirrors, std::move(assignment.mirrors)),
@@ -229,7 +228,7 @@ void ReplicatedCatalog::Assigner::bump_epoch(QueueRecord& queue, NodeId to) {
   const NodeId from = catalog_.topology_.set_owner(queue, to);
   Epoch& epoch = queue.definition.ref.epoch;
   epoch = next_epoch(std::max(epoch, catalog_.counters_.epoch_floor), catalog_.counters_.epoch_offset);
-  queue.definition.history.edit().epoch_revision = next_revision();
+  record_change(queue.definition);
   ++queue.definition.mirrors_version;
   // A member becomes the owner only after an election, which shows that it has every confirmed message.
   const bool is_unsynced = to != from && !contains(queue.definition.in_sync, to) && !queue.definition.has_members();
@@ -272,7 +271,13 @@ void ReplicatedCatalog::Assigner::concede(QueueRecord& queue, NodeId to) {
   if (!is_mirror || (queue.definition.has_members() && queue.definition.move.to)) reassign(queue);
 }
 
-Revision ReplicatedCatalog::Assigner::next_revision() const { return Revision(catalog_.revision().value + 1); }
+// What the start of a generation changes is left out: each side of a split does that to every replicated queue, and it
+// says nothing about the messages from before.
+void ReplicatedCatalog::Assigner::record_change(QueueDefinition& queue) const {
+  const std::vector<GenerationStart>& starts = catalog_.counters_.generations.starts;
+  const bool is_generation_starting = !starts.empty() && starts.back().revision == catalog_.revision();
+  if (!is_generation_starting) queue.history.edit().changed_revision = Revision(catalog_.revision().value + 1);
+}
 
 template <class Wanted>
 std::vector<QueueRecord*> ReplicatedCatalog::Assigner::queues(const Wanted& wanted) const {
@@ -363,8 +368,8 @@ void ReplicatedCatalog::Assigner::remove_mirrors(const std::vector<NodeId>& node
   }
 }
 
-std::vector<QueueRecord*> ReplicatedCatalog::Assigner::queues_to_relieve_of(const ReplicatedCatalog& catalog, NodeId node,
-                                                                  std::size_t count) {
+std::vector<QueueRecord*> ReplicatedCatalog::Assigner::queues_to_relieve_of(const ReplicatedCatalog& catalog,
+                                                                            NodeId node, std::size_t count) {
   return catalog.topology_.oldest_queues(count, [&](const QueueRecord& record) {
     const QueueDefinition& queue = record.definition;
     return queue.owner == node ? static_cast<bool>(healthy_successor(catalog, queue)) : contains(queue.in_sync, node);
@@ -409,9 +414,7 @@ void ReplicatedCatalog::Assigner::fork_epochs(bool is_by_operator) {
     // its conversion and still serve it as a classic queue.
     const bool serves_on_both_sides = !definition.has_members() || definition.group->is_converted || is_by_operator;
     if (serves_on_both_sides) definition.history.edit().contested = definition.ref.epoch;
-    std::vector<Epoch>& forks = definition.history.edit().fork_epochs;
-    if (forks.size() == kGenerationsMax) forks.erase(forks.begin());
-    forks.push_back(definition.ref.epoch);
+    previous_release::record_fork(definition, catalog_.counters_);
     bump_epoch(*queue, definition.owner);
   }
 }

@@ -57,7 +57,8 @@ class ReplicatedCatalog::Assigner {
   // ownership to a healthy in-sync mirror. It keeps its copies.
   void relieve_of_some_queues(NodeId node);
   // Returns at most `count` of the queues that this would change.
-  static std::vector<QueueRecord*> queues_to_relieve_of(const ReplicatedCatalog& catalog, NodeId node, std::size_t count);
+  static std::vector<QueueRecord*> queues_to_relieve_of(const ReplicatedCatalog& catalog, NodeId node,
+                                                        std::size_t count);
   // Begins new epochs for the mirrored queues of the node, because another process of it owns them now. That process
   // may have lost the last messages of the former one, and must not give their positions to new messages.
   void bump_epochs(NodeId node);
@@ -75,8 +76,8 @@ class ReplicatedCatalog::Assigner {
 
  private:
   bool may_elect_unsynced(const QueueRecord& queue, NodeExit reason) const;
-  // The revision that this command begins.
-  Revision next_revision() const;
+  // Sets EpochHistory::changed_revision to the revision of the current command.
+  void record_change(QueueDefinition& queue) const;
   template <class Wanted>
   std::vector<QueueRecord*> queues(const Wanted& wanted) const;
 

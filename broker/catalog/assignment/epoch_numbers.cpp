@@ -44,7 +44,8 @@ CatalogChanges ReplicatedCatalog::start_generation(const NewGeneration& generati
   generations.starts.push_back({.epoch = generations.floor,
                                 .queue = counters_.queue,
                                 .epoch_offset = counters_.epoch_offset,
-                                .revision = counters_.revision});
+                                .revision = counters_.revision,
+                                .is_from_backup = generation.is_from_backup});
   generations.suspends_members = true;
   if (generations.ids.size() > kGenerationsMax) generations.ids.erase(generations.ids.begin());
   if (generations.starts.size() > kGenerationsMax) generations.starts.erase(generations.starts.begin());

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "broker/catalog/assignment/members.hpp"
-#include "broker/catalog/replicated_catalog.hpp"
 #include "broker/catalog/checks.hpp"
+#include "broker/catalog/replicated_catalog.hpp"
 
 namespace warren::broker {
 

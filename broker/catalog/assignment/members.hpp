@@ -36,8 +36,8 @@ inline std::size_t majority_of(const QueueDefinition& queue) { return seats_of(q
 inline std::size_t wanted_members(const QueueDefinition& queue) {
   return queue.group->wanted_size != 0 ? queue.group->wanted_size : kDefaultGroupSize;
 }
-// These two depend on the nodes that this one reaches. ReplicatedCatalog commands must have the same result on every node, and so
-// must not use them.
+// These two depend on the nodes that this one reaches. ReplicatedCatalog commands must have the same result on every
+// node, and so must not use them.
 std::vector<NodeId> online_members(const Catalog& catalog, const QueueDefinition& queue);
 // Whether the queue can serve, at the latest when its online members have caught up.
 bool has_majority(const Catalog& catalog, const QueueDefinition& queue);

@@ -3,8 +3,8 @@
 
 #include <functional>
 
-#include "broker/catalog/replicated_catalog.hpp"
 #include "broker/catalog/checks.hpp"
+#include "broker/catalog/replicated_catalog.hpp"
 
 namespace warren::broker {
 

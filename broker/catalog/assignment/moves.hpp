@@ -10,8 +10,8 @@
 // The functions here depend only on the replicated catalog.
 #pragma once
 
-#include "broker/catalog/replicated_catalog.hpp"
 #include "broker/catalog/checks.hpp"
+#include "broker/catalog/replicated_catalog.hpp"
 
 namespace warren::broker {
 

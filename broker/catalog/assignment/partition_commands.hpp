@@ -2,8 +2,8 @@
 // (docs/internals/slot-hand-over.md).
 #pragma once
 
-#include "broker/catalog/replicated_catalog.hpp"
 #include "broker/catalog/checks.hpp"
+#include "broker/catalog/replicated_catalog.hpp"
 
 namespace warren::broker {
 

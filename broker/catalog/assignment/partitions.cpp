@@ -39,7 +39,8 @@ FeatureLevel rules_for_declared(const QueueDefinition& declared, FeatureLevel le
   return declared.partitioning->count != 0 && level >= kImportedPartitions.level ? kFirstFeatureLevel : level;
 }
 
-const QueueDefinition& partition_at(const ReplicatedCatalog& catalog, const QueueDefinition& first, std::size_t number) {
+const QueueDefinition& partition_at(const ReplicatedCatalog& catalog, const QueueDefinition& first,
+                                    std::size_t number) {
   const std::vector<QueueId>& partitions = first.partitioning->partitions;
   const QueueDefinition* found = number < partitions.size() ? catalog.queue(partitions[number]) : nullptr;
   return found == nullptr ? first : *found;
@@ -75,7 +76,8 @@ std::uint64_t agreement_fingerprint(const ReplicatedCatalog& catalog, const Queu
   return hash | 1;
 }
 
-void add_partition_settings(const ReplicatedCatalog& catalog, const QueueDefinition& partition, QueueSettings& settings) {
+void add_partition_settings(const ReplicatedCatalog& catalog, const QueueDefinition& partition,
+                            QueueSettings& settings) {
   settings.expires_ms.reset();
   const QueueDefinition* first = catalog.queue(partition.partitioning->first);
   if (first == nullptr) return;

@@ -42,6 +42,7 @@ const QueueDefinition& current_partition(const Catalog& catalog, const QueueDefi
 std::uint64_t agreement_fingerprint(const ReplicatedCatalog& catalog, const QueueDefinition& first);
 
 // Adds the role of a partition to its settings.
-void add_partition_settings(const ReplicatedCatalog& catalog, const QueueDefinition& partition, QueueSettings& settings);
+void add_partition_settings(const ReplicatedCatalog& catalog, const QueueDefinition& partition,
+                            QueueSettings& settings);
 
 }  // namespace warren::broker

@@ -1,5 +1,6 @@
 #include "broker/catalog/codec/definition_records.hpp"
 
+#include <algorithm>
 #include <concepts>
 #include <type_traits>
 
@@ -137,8 +138,12 @@ template <class Visitor>
 void fields(IsOne<EpochHistory> auto& history, Visitor& visit) {
   visit.number(17, history.contested.value);
   visit.numbers(18, history.fork_epochs, kGenerationsMax);
-  visit.number(19, history.epoch_revision.value);
-  visit.number(20, history.reduced_revision.value);
+  // Up to version 0.6.0, changes of the epoch had a field of their own.
+  Revision of_epoch;
+  visit.number(19, of_epoch.value);
+  visit.number(20, history.changed_revision.value);
+  if constexpr (!std::is_const_v<std::remove_reference_t<decltype(history)>>)
+    history.changed_revision = std::max(history.changed_revision, of_epoch);
 }
 
 template <class Visitor>

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "base/check.hpp"
-#include "broker/catalog/replicated_catalog.hpp"
 #include "broker/catalog/codec/warnings.hpp"
+#include "broker/catalog/replicated_catalog.hpp"
 #include "broker/catalog/topology_commands.hpp"
 #include "broker/exchange/types.hpp"
 

@@ -1,8 +1,8 @@
 // Commands about policies, and about the mirrors that they want.
 #pragma once
 
-#include "broker/catalog/replicated_catalog.hpp"
 #include "broker/catalog/checks.hpp"
+#include "broker/catalog/replicated_catalog.hpp"
 
 namespace warren::broker {
 

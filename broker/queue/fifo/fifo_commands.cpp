@@ -156,8 +156,8 @@ void FifoQueue::on(const Cancel& cancel, const Now& now, QueueEffects& effects) 
   const bool left = consumers_ != nullptr && consumers_->erase(cancel);
   if (left && use_ != nullptr) use_->remove_consumers(cancel.session.node, before - consumers());
   AddressedEvent reply{cancel.session, CancelOk{messages_.ref(), cancel.channel, cancel.consumer}};
-  // end_use_batch() deletes the queue once its dead letters have left.
-  if (left && is_abandoned() && !dead_lettering_.is_behind(messages_)) {
+  // end_use_batch() deletes the queue once it need not be kept any longer.
+  if (left && is_abandoned() && !must_be_kept(now, effects)) {
     use_->on_deletion_requested(now.instant_ms);
     effects.deletions.push_back({messages_.ref(), DeletionCause::auto_delete, std::move(reply)});
   } else {

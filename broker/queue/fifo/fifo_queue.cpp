@@ -195,6 +195,10 @@ Instant FifoQueue::deletion_due() const {
   return limits_ == nullptr ? kNever : use_->deletion_due(limits_->expiry());
 }
 
+bool FifoQueue::must_be_kept(const Now& now, const QueueEffects& effects) const {
+  return now.instant_ms < effects.is_kept_until || dead_lettering_.is_behind(messages_);
+}
+
 // The queue decides this at the end of a batch and not when its timer is due. After a pause of the process, commands
 // that use the queue may be waiting, and they come first.
 void FifoQueue::end_use_batch(const Now& now, QueueEffects& effects) {
@@ -202,7 +206,7 @@ void FifoQueue::end_use_batch(const Now& now, QueueEffects& effects) {
   if (!is_abandoned()) messages_.record_consumer_nodes(use_->nodes());
   // Without a majority the gate answers a basic.get, so the queue does not see that it is used.
   if (effects.majority == Majority::lost) touch(now.instant_ms);
-  const auto must_wait = [&] { return effects.majority == Majority::lost || dead_lettering_.is_behind(messages_); };
+  const auto must_wait = [&] { return effects.majority == Majority::lost || must_be_kept(now, effects); };
   if (use_->is_put_off() && !must_wait()) use_->on_wait_ended();
   if (deletion_due() > now.instant_ms) return;
   if (must_wait()) return use_->on_deletion_put_off(now.instant_ms);

@@ -172,6 +172,8 @@ class FifoQueue final : public Queue {
   // The time at which the unused queue must request its own deletion (auto-delete or x-expires), or kNever. This
   // function and end_use_batch() require that use_ is not null.
   Instant deletion_due() const;
+  // Whether the queue must stay for now, even if it is unused.
+  bool must_be_kept(const Now& now, const QueueEffects& effects) const;
   void end_use_batch(const Now& now, QueueEffects& effects);
 
   // ---- rules ----

@@ -60,7 +60,7 @@ void StreamQueue::on_request(QueueCommand& command, const Now& now, QueueEffects
     return effects.accept_deletion(ref, unconditional, count);
   }
   // Sessions refuse the other requests themselves.
-  reply_unreachable(ref, command, effects.events);
+  reply_undeliverable(ref, command, effects.events);
 }
 
 StreamReaders& StreamQueue::readers(const Now& now, QueueEffects& effects) {

@@ -73,6 +73,11 @@ struct MethodContext {
     session.vhost_traffic->messages.now.*counter += number;
   }
 
+  RouteBasis route_basis() const { return step.catalog.route_basis(step.now.instant_ms); }
+
+  // Call when the client has published, got a confirm, settled a message or changed a definition.
+  void note_use() { step.has_served_user |= session.is_user; }
+
   // The channel has confirms or window updates to send at the end of the step.
   void mark_unflushed() {
     if (channel.unflushed) return;

@@ -21,8 +21,7 @@ struct BufferedPublish {
   std::vector<QueueRef> queues;
   std::vector<ExchangeId> history_exchanges = {};  // exchanges that store the message for later bindings
   bool is_returnable = false;                      // mandatory: returned at commit if no queue gets it
-  std::uint64_t generation = 0;  // the catalog generation in which it was routed; 0: before any forced recovery
-  bool has_stale_route = false;  // that catalog may have been out of date; see Enqueue::has_stale_route
+  RouteBasis route = {};
 
   // Cost of committing it, including the work of a queue. Its size counts, because all that a step commits becomes one
   // batch of the WAL.

@@ -155,6 +155,7 @@ void return_unroutable(MethodContext& ctx, const MessageRef& message);
 std::uint64_t expect_confirms(MethodContext& ctx, UnconfirmedPublishes& confirms, const RouteTargets& targets);
 
 // Sends the message to the queues. Sequence 0: no confirm is requested.
-void enqueue(MethodContext& ctx, MessageRef message, std::span<const QueueRef> queues, std::uint64_t sequence);
+void enqueue(MethodContext& ctx, MessageRef message, std::span<const QueueRef> queues, std::uint64_t sequence,
+             RouteBasis route);
 
 }  // namespace warren::broker::session

@@ -28,6 +28,7 @@ class AckRange {
   ~AckRange() {
     flush();
     if (outcome_ == AckOutcome::acked && acked_ != 0) ctx_.count(&MessageCounts::ack, acked_);
+    if (outcome_ == AckOutcome::acked || outcome_ == AckOutcome::rejected) ctx_.note_use();
   }
   AckRange(const AckRange&) = delete;
   AckRange& operator=(const AckRange&) = delete;

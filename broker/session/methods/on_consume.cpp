@@ -249,6 +249,7 @@ MethodError on_get_reply(MethodContext& ctx, GetReply& answer) {
   if (answer.status != RequestStatus::processed) return queue_not_found(method.queue, ctx.session.vhost_name);
   if (method.no_ack && !answer.no_ack && !ack_for_client(ctx, answer)) return retry_method(ctx);
   ctx.count(method.no_ack ? &MessageCounts::get_no_ack : &MessageCounts::get);
+  if (method.no_ack) ctx.note_use();
   if (answer.redelivered) ctx.count(&MessageCounts::redeliver);
   const std::uint64_t tag = ++channel.delivery_tag;
   if (!method.no_ack)

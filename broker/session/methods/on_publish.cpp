@@ -107,6 +107,7 @@ void store_in_history(MethodContext& ctx, const MessageRef& message, std::span<c
 void count_publish(MethodContext& ctx, const Message& message, std::size_t queues, MessageCounter unroutable,
                    Tracked<MessageCounts>& exchange) {
   ctx.count(&MessageCounts::publish);
+  ctx.note_use();
   if (exchange.interval() != ctx.step.counts.interval()) [[unlikely]]
     exchange.enter(ctx.step.counts.interval(), ctx.step.counts.exchange_retention());
   ++exchange.now.publish;
@@ -139,22 +140,17 @@ void dispatch(MethodContext& ctx, bool is_mandatory, MessageRef message, const R
     // Which of the queues are available is decided at the commit.
     std::vector<QueueRef> queues = targets.queues;
     queues.insert(queues.end(), targets.unavailable.begin(), targets.unavailable.end());
-    const std::vector<std::uint64_t>& generations = ctx.step.catalog.counters().generations.ids;
-    channel.transaction->publishes.push_back({std::move(message),
-                                              std::move(queues),
-                                              {},
-                                              returnable,
-                                              generations.empty() ? 0 : generations.back(),
-                                              ctx.step.catalog.standing().is_stale(ctx.step.now.instant_ms)});
+    channel.transaction->publishes.push_back(
+        {std::move(message), std::move(queues), {}, returnable, ctx.route_basis()});
     return;
   }
   if (returnable && targets.queues.empty())
     return_unroutable(ctx, message);
   else if (!targets.unavailable.empty() && channel.mode == ChannelMode::plain) [[unlikely]]
-    enqueue(ctx, message, targets.unavailable, 0);  // the shard records the loss
+    enqueue(ctx, message, targets.unavailable, 0, {});  // the shard records the loss
   const std::uint64_t sequence =
       channel.mode == ChannelMode::confirming ? expect_confirms(ctx, channel.unconfirmed, targets) : 0;
-  enqueue(ctx, std::move(message), targets.queues, sequence);
+  enqueue(ctx, std::move(message), targets.queues, sequence, ctx.route_basis());
 }
 
 // Whether the cached route and checks of the channel's last publish also apply to this one.
@@ -285,7 +281,9 @@ MethodError publish_migrated(MethodContext& ctx, IncomingPublish& publish) {
   RouteTargets& targets = ctx.step.route_targets;
   resolve_targets(catalog, ctx.session.self.node, {&current_partition(catalog, *queue, *message).ref, 1}, targets);
   ctx.count(&MessageCounts::publish);
-  enqueue(ctx, std::move(message), targets.queues, expect_confirms(ctx, ctx.channel.unconfirmed, targets));
+  ctx.note_use();
+  enqueue(ctx, std::move(message), targets.queues, expect_confirms(ctx, ctx.channel.unconfirmed, targets),
+          ctx.route_basis());
   if (targets.queues.empty()) return {};
   Enqueue& sent = std::get<Enqueue>(ctx.step.queue_commands.back().command);
   sent.origin = PublishOrigin::migration;
@@ -377,7 +375,8 @@ std::uint64_t expect_confirms(MethodContext& ctx, UnconfirmedPublishes& confirms
   return sequence;
 }
 
-void enqueue(MethodContext& ctx, MessageRef message, std::span<const QueueRef> queues, std::uint64_t sequence) {
+void enqueue(MethodContext& ctx, MessageRef message, std::span<const QueueRef> queues, std::uint64_t sequence,
+             RouteBasis route) {
   // With many queues, hardly any is in the CPU cache.
   constexpr std::size_t kFewQueues = 64;
   ctx.step.work.spend(queues.size() * (queues.size() <= kFewQueues ? 5 : 20));
@@ -393,7 +392,8 @@ void enqueue(MethodContext& ctx, MessageRef message, std::span<const QueueRef> q
                                                         .publisher = ctx.session.self,
                                                         .channel = ctx.channel.ref,
                                                         .sequence = sequence,
-                                                        .needs_wal = needs_wal});
+                                                        .needs_wal = needs_wal,
+                                                        .route = route});
   }
 }
 

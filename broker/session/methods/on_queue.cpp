@@ -363,7 +363,7 @@ MethodError on_delete_reply(MethodContext& ctx, const DeleteReply& answer) {
     case DeleteReply::DeleteStatus::gone:
       if (const QueueDefinition* queue = ctx.step.catalog.queue(answer.queue.id)) return owner_down_error(ctx, *queue);
       break;
-    case DeleteReply::DeleteStatus::deleted: break;
+    case DeleteReply::DeleteStatus::deleted: ctx.note_use(); break;
   }
   ctx.channel.deleted_message_count = answer.ready;
   if (!ctx.awaits_other_shards() && !method.nowait) ctx.reply(amqp::QueueDeleteOk{.message_count = answer.ready});

@@ -18,12 +18,9 @@ MethodError check_transactional(const MethodContext& ctx) {
   return method_error(ReplyCode::precondition_failed, "channel is not transactional");
 }
 
-// A queue that was declared on the losing side of a network partition disappears although nobody has deleted it. And a
-// stale route may name a queue that had already been replaced. In both cases the commit fails, instead of succeeding as
-// it would for a queue that is deleted after the publish.
-void reject_discarded_queues(const Catalog& catalog, const BufferedPublish& publish, RouteTargets& targets) {
-  const bool is_discarded = publish.generation != 0 && !catalog.counters().generations.contains(publish.generation);
-  if (!is_discarded && !publish.has_stale_route) return;
+// The commit succeeds without a missing queue only if that was deleted after the publish.
+void reject_missing_queues(const Catalog& catalog, const BufferedPublish& publish, RouteTargets& targets) {
+  if (catalog.explain_absence(publish.route) == Absence::deleted_since) return;
   const auto is_missing = [&](const QueueRef& ref) { return catalog.queue(ref.id) == nullptr; };
   std::ranges::copy_if(targets.queues, std::back_inserter(targets.unavailable), is_missing);
   std::erase_if(targets.queues, is_missing);
@@ -34,12 +31,12 @@ void publish_buffered(MethodContext& ctx, BufferedPublish publish) {
   // Nodes may be down by now.
   RouteTargets& targets = ctx.step.route_targets;
   resolve_buffered(ctx.step.catalog, ctx.session.self.node, *publish.message, publish.queues, targets);
-  reject_discarded_queues(ctx.step.catalog, publish, targets);
+  reject_missing_queues(ctx.step.catalog, publish, targets);
   if (publish.is_returnable && targets.queues.empty()) return_unroutable(ctx, publish.message);
   for (const ExchangeId exchange : publish.history_exchanges)
     ctx.step.history.push_back({exchange, publish.message, ctx.session.self});
   const std::uint64_t sequence = expect_confirms(ctx, ctx.channel.transaction->unconfirmed, targets);
-  enqueue(ctx, std::move(publish.message), targets.queues, sequence);
+  enqueue(ctx, std::move(publish.message), targets.queues, sequence, publish.route);
 }
 
 }  // namespace

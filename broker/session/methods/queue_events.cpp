@@ -71,6 +71,7 @@ void write_delivery(MethodContext& ctx, ChannelConsumer& consumer, const Deliver
                          .consumer = consumer.id,
                          .ack_limit_ms = consumer.ack_limit_ms});
   ctx.count(consumer.no_ack ? &MessageCounts::deliver_no_ack : &MessageCounts::deliver);
+  if (consumer.no_ack) ctx.note_use();
   if (delivery.redelivered) ctx.count(&MessageCounts::redeliver);
   const Message& message = *delivery.message;
   amqp::append_deliver(ctx.session.output.bytes(), channel.ref.number, consumer.tag, ++channel.delivery_tag,
@@ -118,6 +119,7 @@ void write_confirms(MethodContext& ctx) {
     } else {
       ctx.reply(amqp::BasicAck{.delivery_tag = frame.tag, .multiple = frame.multiple});
       ctx.count(&MessageCounts::confirm, frame.publishes);
+      ctx.note_use();
     }
   }
 }

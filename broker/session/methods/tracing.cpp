@@ -98,7 +98,7 @@ void publish_copy(MethodContext& ctx, const Exchange& exchange, std::string key,
   RouteTargets targets;
   resolve_targets(ctx.step.catalog, ctx.session.self.node, *queues, targets);
   if (targets.queues.empty()) return;
-  enqueue(ctx, derive_message(kTraceExchange, key, encoded.view(), message, {}), targets.queues, 0);
+  enqueue(ctx, derive_message(kTraceExchange, key, encoded.view(), message, {}), targets.queues, 0, {});
 }
 
 }  // namespace

@@ -106,6 +106,7 @@ MethodError on_proposal_reply(MethodContext& ctx, ProposalReply& reply) {
   if (reply.error) return std::move(reply.error);
   channel.catalog_reply = reply.changed ? ProposalOutcome::changed : ProposalOutcome::unchanged;
   if (channel.method_id == amqp::ChannelClose::id) return {};
+  if (reply.changed) ctx.note_use();
   return retry_method(ctx);
 }
 

@@ -32,6 +32,8 @@ void Liveness::step(const DetectorInput& input, const ClusterView& view, Instant
   const bool is_proven = view.freshness.current_until() != kNever && now < view.freshness.current_until();
   own_status_.leader = is_proven ? view.raft.leader : NodeId();
   own_status_.generation = view.generation.id;
+  own_status_.is_generation_used = view.generation.is_used && view.is_generation_durable;
+  own_status_.voter = view.voter_status();
   own_status_.revision = view.catalog.revision();
   const std::vector<NodeId> unreachable = found.report.value_or(std::vector<NodeId>{});
   for (const NodeId to : found.heartbeats)
@@ -168,6 +170,7 @@ void Liveness::step(const Update&, const ClusterView& view, Instant now, StepEff
 
 void Liveness::update_quorum(const ClusterView& view, Instant now, StepEffects& effects) {
   const bool alive = view.has_live_disc_member();
+  if (!alive && view.identity.kind != broker::NodeKind::disc && view.has_registered()) disc_node_missed_at_ = now;
   outages_.set_quorum(alive && view.is_majority_reachable(), now);
   if (std::exchange(is_disc_alive_, alive) == alive) return;
   if (view.catalog.node_count() > 1)

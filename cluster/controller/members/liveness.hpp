@@ -5,14 +5,15 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <vector>
 
+#include "broker/catalog/peer_state.hpp"
 #include "cluster/controller/cluster_view.hpp"
 #include "cluster/controller/controller_effects.hpp"
 #include "cluster/controller/controller_inputs.hpp"
 #include "cluster/controller/identity.hpp"
-#include "broker/catalog/peer_state.hpp"
 #include "cluster/controller/members/outages.hpp"
 #include "cluster/controller/status/peer_statuses.hpp"
 
@@ -86,6 +87,12 @@ class Liveness {
   const Outages& outages() const { return outages_; }
   const PeerStatuses& peer_statuses() const { return peer_statuses_; }
   bool is_disc_alive() const { return is_disc_alive_; }
+  // Until when clients may be unable to declare a queue, or have had no time to, for lack of a disc node.
+  Instant declarations_impossible_until() const {
+    constexpr Instant kReconnect_ms = 5000;
+    if (!disc_node_missed_at_) return 0;
+    return is_disc_alive_ ? *disc_node_missed_at_ + kReconnect_ms : kNever;
+  }
   // Returns the peers that this node cannot use at present. The node decides this locally, so that no client waits
   // forever for a commit that needs a majority. A restarted peer counts as absent until the catalog lists its new
   // process.
@@ -121,7 +128,8 @@ class Liveness {
   std::map<NodeId, Instant> replaceable_since_;
   std::set<NodeId> excluded_;     // down nodes that a forced recovery has left out of the Raft group
   Instant nodes_changed_at_ = 0;  // when the catalog last changed a node's state, for example during a failover
-  bool is_disc_alive_ = false;    // whether a disc voter is alive, as last reported to Raft
+  std::optional<Instant> disc_node_missed_at_;  // when this ram node or witness last found no disc node alive
+  bool is_disc_alive_ = false;                  // whether a disc voter is alive, as last reported to Raft
 };
 
 }  // namespace warren::cluster

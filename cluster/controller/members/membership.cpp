@@ -115,12 +115,23 @@ void Membership::step(const Received<MembershipRequest>& request, const ClusterV
   const NodeId from = request.from;
   if (view.catalog.node(from) == nullptr) return;
   if (!view.is_leader()) return send_node_list(from, view, effects);
-  const raft::MemberId member_id = request.message.member_id;
-  effects.updates_soon = std::exchange(requests_[from], member_id) != member_id;
+  effects.updates_soon = add_request(from, request.message.member_id, view);
 }
 
-void Membership::step(const raft::RejoinRequested& input, const ClusterView&, Instant, StepEffects&) {
-  requests_[input.member] = input.member_id;
+void Membership::step(const raft::RejoinRequested& input, const ClusterView& view, Instant, StepEffects&) {
+  add_request(input.member, input.member_id, view);
+}
+
+// A node that comes from another generation finds its divergent messages by comparing its catalog with the snapshot. An
+// old snapshot would still contain queues that were deleted since, and the node would drop its replicas of them.
+bool Membership::add_request(NodeId node, raft::MemberId member_id, const ClusterView& view) {
+  if (const auto known = requests_.find(node); known != requests_.end() && known->second.member_id == member_id)
+    return false;
+  const raft::Member* member = view.raft.configuration.find(node);
+  const bool is_admitted = member != nullptr && member->member_id == member_id;
+  const raft::Index latest = view.is_only_voter() ? view.raft.last.index : view.raft.applied;
+  requests_[node] = {member_id, is_admitted || view.generation.ancestors.empty() ? 0 : latest};
+  return true;
 }
 
 // ---- changes, on the leader ----
@@ -186,9 +197,13 @@ raft::MembershipChange Membership::next_change(const ClusterView& view) {
   for (const raft::Member& member : group.members())
     if (view.catalog.node(member.id) == nullptr && member.id != view.identity.self && is_untried(Op::remove, member.id))
       return {Op::remove, member.id, raft::MemberKind::none, 0};
-  while (!requests_.empty() && !holds_requests_) {
-    const auto [node, member_id] = *requests_.begin();
-    requests_.erase(requests_.begin());
+  const auto has_snapshot = [&](const auto& entry) { return entry.second.snapshot <= view.raft.snapshot; };
+  while (!holds_requests_) {
+    const auto request = std::ranges::find_if(requests_, has_snapshot);
+    if (request == requests_.end()) break;
+    const NodeId node = request->first;
+    const raft::MemberId member_id = request->second.member_id;
+    requests_.erase(request);
     const broker::NodeDefinition* definition = view.catalog.node(node);
     const raft::Member* member = group.find(node);
     if (definition == nullptr || (member != nullptr && member->member_id == member_id)) continue;

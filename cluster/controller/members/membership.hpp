@@ -40,6 +40,12 @@ class Membership {
 
   // While `on` is true, no node is added to the Raft group, because Raft has no up-to-date snapshot to send to it.
   void hold_requests(bool on) { holds_requests_ = on; }
+  // Whether a node that requests membership waits for a newer snapshot, and one can be taken now.
+  bool wants_snapshot(const raft::Status& raft) const {
+    return std::ranges::any_of(requests_, [&](const auto& entry) {
+      return raft.snapshot < entry.second.snapshot && entry.second.snapshot <= raft.applied;
+    });
+  }
   // Call it when the catalog has removed `node`. It stays a peer until the leader has also removed it from the Raft
   // group.
   void on_node_removed(const broker::NodeDefinition& node) { removed_nodes_.add(node); }
@@ -62,6 +68,13 @@ class Membership {
  private:
   using Op = raft::MembershipChange::Op;
 
+  struct Request {
+    raft::MemberId member_id = 0;
+    raft::Index snapshot = 0;  // the node is admitted only when Raft's snapshot reaches this entry
+  };
+
+  // Returns whether the request is new.
+  bool add_request(NodeId node, raft::MemberId member_id, const ClusterView& view);
   void request_membership(const ClusterView& view, StepEffects& effects) const;
   void transfer_leadership(const ClusterView& view, StepEffects& effects);
   void prefer_connected_leader(const ClusterView& view, Instant now, StepEffects& effects);
@@ -73,8 +86,8 @@ class Membership {
   // the local catalog count as peers too.
   std::vector<broker::NodeDefinition> known_nodes_;
   RemovedNodes removed_nodes_;
-  std::map<NodeId, raft::MemberId> requests_;  // nodes that request membership, and their member ids
-  bool holds_requests_ = false;                // `requests_` must wait until Raft has a snapshot for new members
+  std::map<NodeId, Request> requests_;  // by the node that requests membership
+  bool holds_requests_ = false;         // `requests_` must wait until Raft has a snapshot for new members
   bool is_change_pending_ = false;
   // The changes that were proposed since the last update. If Raft rejects one, the next is tried, so that one
   // impossible change does not block the rest.

@@ -48,6 +48,7 @@ void Proposals::step(CommandApplied input, const ClusterView& view, Instant now,
     own->applied_at = now;
     last_applied_at_ = now;
     own->changed = input.changed;
+    effects.is_used = own->changed && own->is_operators_definition();
     own->error = std::move(input.error);
     find_next_part(*own, view);
   }

@@ -69,6 +69,8 @@ struct LocalProposal {
   bool has_client() const { return session.id || (deletion && deletion->kind != PendingDeletion::Kind::automatic); }
   // The user who requested it; empty: the broker.
   std::string user() const;
+  // Whether a user changes a definition with it, other than through AMQP.
+  bool is_operators_definition() const;
   // Whether this is an operator's RemoveNode. Such a request is based on the cluster's current state, so it fails at
   // once instead of waiting for a lost quorum to return.
   bool removes_node() const;

@@ -1,5 +1,7 @@
 #include "cluster/controller/status/node_event.hpp"
 
+#include <fmt/format.h>
+
 #include <utility>
 
 namespace warren::cluster {
@@ -13,6 +15,16 @@ EventMessage event_of(const PeerReachability& change, std::string_view self) {
 EventMessage event_of(const NetsplitChange& change, std::string_view self) {
   return {change.began ? "partition.began" : "partition.ended",
           {{{"node", std::string_view(change.node)}, {"observer", self}, {"partial", change.partial}}}};
+}
+
+EventMessage event_of(const SplitResolved& split, std::string_view self) {
+  EventMessage event{
+      "partition.resolved",
+      {{{"node", self}, {"winner", std::string_view(split.winner)}, {"loser", std::string_view(split.loser)}}}};
+  if (!split.file.empty()) event.headers.set("file", std::string_view(split.file));
+  if (!split.undone.empty())
+    event.headers.set("undone", std::string_view(fmt::to_string(fmt::join(split.undone, ", "))));
+  return event;
 }
 
 EventMessage event_of(const PauseChange& pause, std::string_view self) {

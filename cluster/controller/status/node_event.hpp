@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 #include <variant>
+#include <vector>
 
 #include "amqp/table.hpp"
 
@@ -20,6 +21,13 @@ struct NetsplitChange {
   std::string node;
   bool began = false;
   bool partial = false;
+};
+// A split brain has ended. Only the event of the losing side has a file and undone changes.
+struct SplitResolved {
+  std::string winner;
+  std::string loser;
+  std::string file = {};                 // on the loser, with the definitions that only it had; empty: there were none
+  std::vector<std::string> undone = {};  // such as "deletion of user 'bob'"
 };
 // This node pauses (pause_minority, pause_if_all_down) or resumes.
 struct PauseChange {
@@ -44,8 +52,8 @@ struct DivergentReplayed {
   std::uint64_t messages = 0;
   std::uint64_t lost = 0;
 };
-using NodeEvent =
-    std::variant<PeerReachability, NetsplitChange, PauseChange, AlarmChange, DefinitionRejected, DivergentReplayed>;
+using NodeEvent = std::variant<PeerReachability, NetsplitChange, SplitResolved, PauseChange, AlarmChange,
+                               DefinitionRejected, DivergentReplayed>;
 
 // The routing key and the specific headers of an event. The headers common to all events are not included.
 struct EventMessage {

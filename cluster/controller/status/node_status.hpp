@@ -31,6 +31,22 @@ struct ListenerInfo {
   }
 };
 
+// A node's part in a Raft election. A ram node or witness may have lost the log that it has acknowledged.
+struct VoterStatus {
+  bool is_reported = false;   // false if the node runs version 0.6.0
+  bool may_vote = false;      // false after a reboot, until a leader has admitted the node again
+  raft::LogId log = {};       // its last entry
+  raft::LogId required = {};  // it votes only for a log that reaches this entry
+
+  template <class Self, class Visitor>
+  static void fields(Self& self, Visitor& visit) {
+    visit.flag(1, self.is_reported);
+    visit.flag(2, self.may_vote);
+    visit.record(3, self.log);
+    visit.record(4, self.required);
+  }
+};
+
 struct NodeStatus {
   std::uint8_t alarms = 0;  // a set of broker::session::Alarm
   std::string version = {};
@@ -46,6 +62,8 @@ struct NodeStatus {
   SpaceStatus space = {};
   raft::LogId last_applied = {};  // the last Raft log entry that the node has applied; zero: unknown
   NodeId leader = {};             // the node's Raft leader; none unless its definitions are known to be current
+  VoterStatus voter = {};
+  bool is_generation_used = false;  // see LogGeneration::is_used
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -63,6 +81,8 @@ struct NodeStatus {
     visit.record(12, self.space);
     visit.record(13, self.last_applied);
     visit.number(14, self.leader.value);
+    visit.record(15, self.voter);
+    visit.flag(16, self.is_generation_used);
   }
 };
 

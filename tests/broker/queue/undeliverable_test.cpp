@@ -127,11 +127,11 @@ TEST_CASE("the queue of an event shows that it belongs to an older epoch") {
 TEST_CASE("a publish to a queue whose owner cannot be reached is rejected, if its publisher wants to know") {
   std::vector<AddressedEvent> events;
   QueueCommand confirmed = Enqueue{broker::testing::message("m"), kSession, kChannel, 5};
-  reply_unreachable(kQueue, confirmed, events);
+  reply_undeliverable(kQueue, confirmed, events);
   REQUIRE(events.size() == 1);
   CHECK(std::holds_alternative<PublishRejected>(events.front().event));
   QueueCommand unconfirmed = Enqueue{broker::testing::message("m"), kSession, kChannel, 0};
-  reply_unreachable(kQueue, unconfirmed, events);
+  reply_undeliverable(kQueue, unconfirmed, events);
   CHECK(events.size() == 1);
 }
 

@@ -145,6 +145,10 @@ class ControllerCluster {
       for (CommittedItem& item : items) apply_committed(one, item);
       one.controller->on_batch_applied(log_index(items.back()), now);
     }
+    if (effects.changed_generation && !slow_disks.contains(one.identity.self.value))
+      one.controller->on_persisted(0, now);
+    if (one.controller->wants_snapshot() && !one.controller->has_effects())
+      one.controller->on_snapshot_taken(one.controller->status().applied, controller_snapshot(one), now);
     if (one.controller->wants_forced_recovery()) one.controller->start_generation(controller_snapshot(one), now);
     for (broker::SessionMessage& letter : effects.session_messages) one.session_messages.push_back(std::move(letter));
     for (AdminReply& answer : effects.admin_replies) one.admin_replies.push_back(std::move(answer));

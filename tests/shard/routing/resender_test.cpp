@@ -172,7 +172,8 @@ TEST_CASE("publishes without confirms count as lost when the owner has been abse
   test.world.catalog.set_given_up({kPeerNode});
   test.resender.on_peer_lost(kPeerNode, 0);
   CHECK(test.take_answers() == "");
-  test.world.catalog.set_peers({{.node = kPeerNode, .observed = broker::PeerState::Observed::failed, .is_overdue = true}});
+  test.world.catalog.set_peers(
+      {{.node = kPeerNode, .observed = broker::PeerState::Observed::failed, .is_overdue = true}});
   test.resender.review_held(0);
   CHECK(test.take_answers() == "nack 70-70;");
   CHECK(test.world.host.removals().counts()[broker::RemovalReason::queue_unavailable] == 2);

@@ -1,0 +1,24 @@
+// Writes the files of the data directory that are neither in the WAL nor in the store.
+#pragma once
+
+#include <string>
+
+#include "base/result.hpp"
+#include "shard/shard_io.hpp"
+
+namespace warren::server {
+
+// Describes `errno` after a failed call: "cannot create PATH: No space left on device".
+std::string file_error(const char* what, const std::string& path);
+
+// Replaces the file atomically with one that only its owner can read. The new name is durable after sync_folder().
+// Returns an error that names the file.
+Result<Done, std::string> replace_file(const std::string& path, const std::string& text);
+void sync_folder(const std::string& path);
+
+// Makes the definitions that a split brain has discarded durable, or logs why that failed.
+void save_discarded_definitions(const shard::SavedFile& file);
+// Logs each such file that is still in the directory, so that `doctor` reports it after a restart too.
+void report_discarded_definitions(const std::string& data_dir);
+
+}  // namespace warren::server
