@@ -1,7 +1,7 @@
 #!/bin/bash
-# Searches all states of the models within small bounds, and checks that each broken variant loses a message.
+# Searches all states of the models within small bounds, and checks that each broken variant violates a property.
 #
-#   check.sh           takes about 40 seconds of CPU time
+#   check.sh           takes about 50 seconds of CPU time
 #   check.sh --large   adds larger bounds, and takes about two minutes
 source "$(dirname "$0")/../../tools/lib.sh"
 
@@ -38,6 +38,7 @@ is_complete_without_errors() {
 }
 
 has_lost_message() { grep -qE 'assertion violated.*(last_missing_in|owed)' search.log; }
+has_violated_flag() { grep -qE "assertion violated.*\b$flag\b" search.log; }
 
 # report TEST DESCRIPTION: counts and prints the result of the last search.
 report() {
@@ -56,9 +57,9 @@ report() {
 # expect_no_loss MACRO...
 expect_no_loss() {
   search '-O1 -DNOBOUNDCHECK' "$@"
-  report is_complete_without_errors "$model: no loss with $*"
+  report is_complete_without_errors "$model: no violation with $*"
   if [ -f "$model.trail" ]; then
-    spin "${@/#/-D}" -t -T "$model" | grep -E '^(node|the controller) ' || true
+    spin "${@/#/-D}" -t -T "$model" | grep -E '^(node|the controller|the network|users) ' || true
   fi
 }
 
@@ -66,6 +67,14 @@ expect_no_loss() {
 expect_loss() {
   search -O0 "$@"
   report has_lost_message "$model: loss with $*"
+}
+
+# expect_violation FLAG VARIANT MACRO...: the search must fail at the assertion that names this flag.
+expect_violation() {
+  local flag=$1
+  shift
+  search -O0 "$@"
+  report has_violated_flag "$model: $flag with $*"
 }
 
 model=replication.pml
@@ -107,6 +116,22 @@ expect_loss FORGET_ABSENT_COPY
 expect_loss RELEASE_AS_CANDIDATE
 expect_loss CONVERT_DURING_ELECTION
 expect_loss IGNORE_UNMIRRORED_EPOCH FIRST_LEVEL FAULTS=0
+
+model=generations.pml
+expect_no_loss RAM=0
+expect_no_loss RAM=1 QUEUE=0
+expect_no_loss RAM=1 FORCE=0
+if $large; then expect_no_loss RAM=1; fi
+
+expect_violation both_yielded ANNOUNCE_BEFORE_FSYNC QUEUE=0 FORCE=0
+expect_violation both_yielded COUNT_CONNECTIONS QUEUE=0 FORCE=0
+expect_violation used_side_lost IGNORE_USE QUEUE=0 FORCE=0
+expect_violation stuck RESTARTED_RAM_NODE_INSISTS RAM=1 QUEUE=0 FORCE=0
+expect_violation recovered_twice FORGET_ABANDONED_GENERATION RAM=1 QUEUE=0 FORCE=0
+expect_violation message_lost KEEP_ONLY_OWN_EPOCHS FORCE=0
+expect_violation message_lost OLD_SNAPSHOT FORCE=0
+expect_violation message_lost DELETE_DURING_SNAPSHOT FORCE=0
+expect_violation message_returned REPUBLISH_ACKED FORCE=0
 
 echo "$passed passed, $failed failed, 0 skipped"
 [ "$failed" = 0 ]
