@@ -159,6 +159,14 @@ class Node(NodeProcess):
         channel.connection.close()
 
 
+def lose_power(*nodes):
+    """Cuts the power of these nodes at once, so that none of them reacts to the failure of another."""
+    for node in nodes:
+        node.process.send_signal(signal.SIGSTOP)
+    for node in nodes:
+        node.lose_power()
+
+
 def take_snapshot(node):
     subprocess.run(["cp", "-a", "--sparse=always", node.folder / "data", node.folder / "snapshot"], check=True)
 
@@ -199,7 +207,9 @@ class Cluster:
         first, *others = [self.node(name, *options) for name in "abcdefg"[: len(kinds)]]
         first.start()
         for node, kind in zip(others, kinds[1:]):
-            node.start("--join", f"localhost:{first.cluster_port}", "--node-type", kind)
+            node.launch("--join", f"localhost:{first.cluster_port}", "--node-type", kind)
+            if kind != "witness":
+                node.await_serving(WITHIN)
         return self.await_running(first, *others)
 
     def await_running(self, *nodes):

@@ -6,6 +6,11 @@ import signal
 import socket
 import subprocess
 import time
+import uuid
+
+from tests.support.requirements import require_permission
+
+BOOT_ID = "/proc/sys/kernel/random/boot_id"
 
 
 class NodeProcess:
@@ -16,9 +21,11 @@ class NodeProcess:
     def __init__(self, name, folder, port, environment):
         self.name, self.folder, self.port, self.environment = name, folder, port, environment
         self.process = None
+        self.boot_prefix = ()  # the command that shows the node the boot id of its rebooted host
 
     def spawn(self, command):
         """Starts the process without waiting for it."""
+        command = [*self.boot_prefix, *command]
         with open(self.folder / "log", "ab") as log:
             self.process = subprocess.Popen(command, stdout=log, stderr=subprocess.STDOUT, env=self.environment)
         return self
@@ -46,6 +53,18 @@ class NodeProcess:
     def kill(self):
         self.process.kill()
         self.process.wait()
+
+    def lose_power(self):
+        """Kills the node. It sees another boot id from its next start on, but its files keep their unsynced writes."""
+        self.change_boot_id()
+        self.kill()
+
+    def change_boot_id(self):
+        """Makes later starts look like those after a reboot of the host. Needs root."""
+        file = self.folder / "boot_id"
+        file.write_text(f"{uuid.uuid4()}\n")
+        self.boot_prefix = ("unshare", "--mount", "sh", "-c", f'mount --bind "$0" {BOOT_ID} && exec "$@"', str(file))
+        require_permission("mount over the boot id", *self.boot_prefix, "cmp", BOOT_ID, file)
 
     def thaw(self):
         self.process.send_signal(signal.SIGCONT)
