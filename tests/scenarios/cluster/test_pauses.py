@@ -132,3 +132,17 @@ def test_purge_needs_a_majority(cluster):
     b.thaw()
     c.thaw()
     assert channel.drain("q") == [b"kept"]
+
+
+def test_report_tells_an_unresponsive_node_from_a_failed_one(cluster):
+    """cluster_report shows a node as unresponsive while clients wait for it, and as down once it is considered failed."""
+    a, _, c = cluster.form("disc", "disc", "disc")
+
+    def state():
+        return {node["name"]: node["state"] for node in a.rows("cluster_report")["nodes"]}[c.name]
+
+    c.freeze()
+    wait_for(lambda: a.running() == "ab", what="a notices the pause")
+    assert state() == "unresponsive"
+    c.kill()
+    wait_for(lambda: state() == "down", what="c is listed as down")

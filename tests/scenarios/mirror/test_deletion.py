@@ -1,5 +1,7 @@
 """Deletions of queues while their owner, their consumers or the requester fail. Partitions need root and `ip`."""
 
+import pytest
+
 from tests.support.clients import PERSISTENT, confirming
 from tests.support.cluster import SHORT_WAIT
 from tests.support.mirrored import SOON, await_mirrors, await_owner, confirmed, fill, numbered, policy
@@ -75,6 +77,32 @@ def test_auto_delete_follows_a_failover(cluster):
     wait_for(lambda: usage(b, "m.used") == (0, 1), what="the consumer of c has subscribed again")
     consumers[2].close()
     wait_for(lambda: b.queues() == ["m.new"], SOON, "m.used is deleted")
+
+
+@pytest.mark.parametrize("ram_nodes", ["b", "bc"])
+def test_no_durable_queue_is_deleted_as_unused_without_a_disc_node(cluster, ram_nodes):
+    """While the only disc node is down, nobody could declare a queue again, so durable auto-delete and x-expires queues
+    keep their backlog until their consumers return."""
+    disc, ram, *_ = cluster.form("disc", *["ram"] * len(ram_nodes))
+    policy(disc, ha_sync_mode="automatic")
+    queues = {"m.auto": {"auto_delete": True}, "m.expiring": {"arguments": SHORT_EXPIRY}}
+    at_ram = ram.channel()
+    for queue, properties in queues.items():
+        at_disc = disc.channel()
+        at_disc.call("queue.declare", queue=queue, durable=True, **properties)
+        at_disc.consume(queue)
+        await_mirrors(disc, "a", ram_nodes, queue=queue)
+        fill(disc, MESSAGES, queue)
+    # This transient queue expires later than the six seconds for which a queue awaits the consumers of a failed node.
+    at_ram.call("queue.declare", queue="timer", arguments={"x-expires": 8000})
+    at_ram.consume("timer")
+    disc.kill()
+    wait_for(lambda: ram.status()["situation"] in ("pair_survivor", "no_disc_node"), what="the disc node has failed")
+    at_ram.close()
+    wait_for(lambda: "timer" not in ram.queues(), 2 * SOON, "the transient queue expires")
+    assert [usage(ram, queue) for queue in queues] == [(len(MESSAGES), 0)] * len(queues), "the messages and consumers"
+    for queue in queues:
+        subscribed(ram, queue).expect_bodies(*MESSAGES)
 
 
 def test_deletion_outlives_its_requester(cluster):

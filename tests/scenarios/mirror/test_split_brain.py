@@ -1,0 +1,117 @@
+"""Which side wins a split brain of two nodes, and what becomes of the loser's messages. Needs root and `ip`."""
+
+import pytest
+
+from tests.support.clients import PERSISTENT, confirming
+from tests.support.mirrored import await_mirrors, await_owner, fill, numbered
+from tests.support.network import cut
+from tests.support.splits import await_situation, bodies_of, messages_of, pair, split_won_by
+from tests.support.waiting import wait_for
+
+BEFORE, DURING = numbered(20, "before"), numbered(20, "during")
+
+
+def slow_consumer(node, queue, **declaration):
+    """Declares a durable queue, and returns the channel of a consumer that takes one message and never acks it."""
+    channel = node.channel()
+    channel.call("basic.qos", prefetch_count=1)
+    channel.call("queue.declare", queue=queue, durable=True, **declaration)
+    channel.consume(queue)
+    return channel
+
+
+@pytest.mark.parametrize("kind", ["disc", "ram"])
+def test_idle_node_loses_and_its_cleanup_is_undone(cluster, kind):
+    """The node that served clients during a split brain wins against an idle disc node whose name sorts first. A queue
+    that expired on the idle node keeps its backlog and its consumer."""
+    idle, busy = pair(cluster, ram="b" if kind == "ram" else "")
+    consumer = slow_consumer(busy, "m slow", arguments={"x-expires": 1000})
+    await_mirrors(busy, "b", "a", queue="m slow")
+    fill(busy, BEFORE, "m slow")
+    with split_won_by(busy, idle):
+        fill(busy, DURING, "m slow")
+        wait_for(lambda: "m slow" not in idle.queues(), what="the queue expires on the idle node")
+    consumer.expect_bodies(BEFORE[0])
+    assert bodies_of(idle, "m slow", len(BEFORE + DURING) - 1) == BEFORE[1:] + DURING, "the backlog"
+    consumer.expect_silence()
+
+
+@pytest.mark.parametrize("idle_restarts", [False, True])
+def test_definitions_of_the_busy_node_survive(cluster, idle_restarts):
+    """Queues, bindings and users that were created during a split brain survive the return of the idle node, even if
+    that node restarts first."""
+    idle, busy = pair(cluster)
+    channel = busy.channel()
+    with split_won_by(busy, idle) if not idle_restarts else cut((idle, busy)):
+        await_situation("pair_survivor", idle, busy)
+        channel.call("queue.declare", queue="new", durable=True)
+        channel.bind("new", "amq.fanout")
+        busy.ctl("add_user", "new", "secret")
+        if idle_restarts:
+            idle.stop()
+    if idle_restarts:
+        cluster.await_running(idle.start(), busy)
+    confirming(channel).publish_confirmed(body=b"later", exchange="amq.fanout", **PERSISTENT)
+    assert bodies_of(idle, "new", 1) == [b"later"], "the messages"
+    idle.ctl("authenticate_user", "new", "secret")
+
+
+def test_acknowledgement_counts_as_use(cluster):
+    """A node on which a consumer has only acknowledged messages wins a split brain, and these messages do not return."""
+    a, b = pair(cluster)
+    fill(a, BEFORE)
+    with split_won_by(b, a):
+        await_owner(b, b)
+        channel = b.channel()
+        wait_for(lambda: channel.ready("m") == len(BEFORE), what="b serves the queue")
+        channel.send("basic.ack", delivery_tag=channel.get("m", no_ack=False).delivery_tag)
+        wait_for(lambda: b.queues(columns=("messages",)) == [len(BEFORE) - 1], what="the ack takes effect")
+    assert bodies_of(a, "m", len(BEFORE) - 1) == BEFORE[1:], "the messages"
+
+
+def test_paused_node_keeps_its_clients(cluster):
+    """A node that was paused while its only peer continued alone rejoins without closing its client connections."""
+    a, b = pair(cluster)
+    channel = confirming(a.channel())
+    a.freeze()
+    await_situation("pair_survivor", b)
+    fill(b, DURING)
+    a.thaw()
+    await_situation("majority", b, a)
+    channel.publish_confirmed("m", b"later", **PERSISTENT)
+    assert bodies_of(a, "m", len(DURING) + 1) == [*DURING, b"later"], "the messages"
+
+
+@pytest.mark.parametrize("published", [DURING, []], ids=["with-publishes", "without-publishes"])
+def test_deletion_if_unused_loses_no_message_of_the_other_side(cluster, published):
+    """If the winner of a split brain deletes a queue with if-unused while its consumer is on the other side, the queue
+    is declared again with all of the loser's messages, flagged as redelivered."""
+    a, b = pair(cluster)
+    slow_consumer(b, "m used")
+    await_mirrors(b, "b", "a", queue="m used")
+    fill(b, BEFORE, "m used")
+    with split_won_by(a, b):
+        fill(b, published, "m used")
+        await_owner(a, a, queue="m used")
+        wait_for(lambda: a.ctl_code("delete_queue", "m used", "--if-unused") == 0, what="a deletes the queue")
+    messages = messages_of(a, "m used", len(BEFORE + published))
+    assert [(one.body, one.redelivered) for one in messages] == [(body, True) for body in BEFORE + published]
+
+
+def test_restarted_ram_node_declares_a_deleted_queue_with_its_arguments(cluster):
+    """A ram node that restarts during a split brain declares a queue that the winner lacks again, with its arguments."""
+    disc, ram = pair(cluster, ram="b")
+    declaration = {"queue": "m limited", "durable": True, "arguments": {"x-max-length": 100, "x-note": "kept"}}
+    disc.declare(**declaration)
+    await_mirrors(disc, "a", "b", queue="m limited")
+    fill(disc, BEFORE, "m limited")
+    with cut((disc, ram)):
+        await_situation("pair_survivor", disc, ram)
+        fill(ram, DURING, "m limited")
+        disc.ctl("delete_queue", "m limited")
+        ram.kill()
+    cluster.await_running(disc, ram.start())
+    assert bodies_of(disc, "m limited", len(BEFORE + DURING)) == BEFORE + DURING, "the messages"
+    (arguments,) = (row["arguments"] for row in disc.rows("list_queues", "name", "arguments") if row["name"] == "m limited")
+    assert "x-note" in str(arguments), "the arguments"
+    disc.declare(**declaration)
