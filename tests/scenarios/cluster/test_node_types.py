@@ -5,7 +5,6 @@ import json
 import pytest
 
 from tests.support.clients import accepted, await_definition_change, confirming
-from tests.support.paths import BUILD
 from tests.support.waiting import wait_for
 
 NOT_CLUSTERED = "Non-clustered nodes can only be disc nodes. (not_clustered)"
@@ -98,20 +97,21 @@ def define_secrets(node, word):
 
 
 def test_ram_node_stores_no_definitions(cluster):
-    """The disk of a ram node names its own queues, and no user, password hash, exchange, policy or queue of another
-    node."""
+    """The disk of a ram node stores its own queues with their arguments, and no user, password hash, exchange, policy
+    or queue of another node."""
     a, b = cluster.standalone("ab")
     secrets = define_secrets(a, "beforejoin") + define_secrets(b, "formerlife")
     b.join(a, "--ram", "--accept-loss")
     cluster.await_running(a, b)
     secrets += define_secrets(a, "whilerunning")
     channel = confirming(b.channel())
-    channel.call(
-        "queue.declare", queue="own-queue", durable=True, arguments={"x-dead-letter-exchange": "beforejoin-exchange"}
-    )
+    channel.call("exchange.declare", exchange="own-dead-letters", type="fanout", durable=True)
+    channel.bind("beforejoin-queue", "own-dead-letters")
+    channel.call("queue.declare", queue="own-queue", durable=True, arguments={"x-dead-letter-exchange": "own-dead-letters"})
     for body in (b"first", b"second"):
         channel.publish_confirmed("own-queue", body, delivery_mode=2)
-    assert b"own-queue" in check_disk_lacks(b, secrets)
+    stored = check_disk_lacks(b, secrets)
+    assert b"own-queue" in stored and b"own-dead-letters" in stored, "whether b stores its queue with its arguments"
     # The disc node continues alone, so the ram node gets a snapshot of another generation with all definitions.
     b.kill()
     await_definition_change(a)
@@ -202,9 +202,9 @@ def test_witness_votes_and_hosts_no_queue(cluster):
     )
 
 
-def test_ram_node_declares_no_queue_without_its_arguments(cluster):
-    """If force_boot loses a queue of a restarted ram node, the messages wait until the application declares it with
-    its arguments."""
+def test_ram_node_declares_a_lost_queue_with_its_arguments(cluster):
+    """If force_boot loses a queue of a restarted ram node, that node declares it again with its arguments and
+    republishes its messages."""
     a, b, c = cluster.form("disc", "disc", "ram")
     a.kill()
     cluster.await_running(b, c)
@@ -218,7 +218,6 @@ def test_ram_node_declares_no_queue_without_its_arguments(cluster):
     a.ctl("force_boot")
     a.await_serving()
     cluster.await_running(a, c.start())
-    wait_for(lambda: "Let the application declare" in c.run_ctl(BUILD, ["doctor"], None).stdout, what="doctor advises")
-    assert a.queues() == [], "the queues"
+    wait_for(lambda: a.queues(columns=("name", "messages")) == [("q", 1)], what="the message is republished")
+    a.channel().expect_refusal("queue.declare", 406, queue="q", durable=True)
     a.declare(**declaration)
-    wait_for(lambda: a.channel().ready("q") == 1, what="the message is republished")

@@ -134,12 +134,14 @@ def test_both_nodes_of_two_force_a_recovery(cluster):
     queue's owner."""
     a, b = declared(namespaced_nodes(cluster, "ab", SHORT_WAIT))
     fill(a, BEFORE)
-    events = Listener(b)  # the node with the greater name rejoins
+    events = Listener(b)  # both sides are used, so the node with the greater name rejoins
     with cut((a, b)):
         publish_on_each_side(([a], [b]), (AT_A, AT_B))
         events.await_event("node.unreachable", node=a.name, observer=b.name)
+        events.channel.connection.close()  # b would close it, so later events must wait in the queue
     cluster.await_running(a, b)
     check_all_messages((a, b), (BEFORE, AT_A, AT_B), (a, b))
+    events = Listener(b)
     for key in ("partition.began", "partition.ended"):
         events.await_event(key, node=a.name, observer=b.name, partial=False)
     offered = events.await_event("queue.divergent.replayed", name="m", vhost="/", node=b.name, owner=a.name)
@@ -200,7 +202,7 @@ def test_queue_of_the_losing_side_is_declared_again(cluster):
     """A durable queue that only the losing side has declared keeps its messages."""
     a, b = declared(namespaced_nodes(cluster, "ab", SHORT_WAIT))
     with cut((a, b)):
-        publish_on_each_side(([a], [b]), ([], []))
+        publish_on_each_side(([a], [b]), (AT_A, []))
         b.declare(queue="new", durable=True)
         fill(b, AT_B, "new")
     wait_for(lambda: "divergent messages republished" in b.log(), what="divergent messages are republished")
@@ -208,9 +210,9 @@ def test_queue_of_the_losing_side_is_declared_again(cluster):
 
 
 @pytest.mark.parametrize("if_empty", [True, False])
-def test_only_an_unconditional_deletion_discards_the_messages_of_the_losing_side(cluster, if_empty):
-    """After a split brain, a queue deleted with if-empty is redeclared with the losing side's messages, even if the
-    winning node has restarted. A queue deleted unconditionally stays deleted."""
+def test_no_deletion_discards_the_messages_of_the_losing_side(cluster, if_empty):
+    """After a split brain, a queue that the winner deleted, with or without if-empty, is redeclared with the losing
+    side's messages, even if the winning node has restarted."""
     a, b = declared(namespaced_nodes(cluster, "ab", SHORT_WAIT))
     with cut((a, b)):
         publish_on_each_side(([a], [b]), ([], AT_B))
@@ -218,25 +220,24 @@ def test_only_an_unconditional_deletion_discards_the_messages_of_the_losing_side
         a.stop()
         a.start()
     wait_for(lambda: "divergent messages republished" in b.log(), what="the replay ends")
-    if if_empty:
-        assert drained(a) == AT_B, "the messages"
-    else:
-        assert queue_nodes(a) is None and f"{len(AT_B)} dropped" in b.log(), "the queue stays deleted"
+    assert drained(a) == AT_B, "the messages"
 
 
-def test_exclusive_queue_that_ended_on_the_losing_side_stays_deleted(cluster):
-    """An exclusive queue whose connection has closed on the losing side of a partition does not come back, and that of
-    an open connection stays."""
+def test_exclusive_queues_of_the_losing_side_end_with_their_connections(cluster):
+    """After a split brain, the exclusive queues of the losing side are deleted and can be declared again, whether their
+    connections closed during the partition or at its end. Those of the winning side stay."""
     a, b = declared(namespaced_nodes(cluster, "ab", SHORT_WAIT))
-    leaving, staying = b.channel(), b.channel()
-    leaving.call("queue.declare", queue="left", exclusive=True)
-    staying.call("queue.declare", queue="kept", exclusive=True)
+    channels = {"left": b.channel(), "closed": b.channel(), "kept": a.channel()}
+    for queue, channel in channels.items():
+        channel.call("queue.declare", queue=queue, exclusive=True)
     with cut((a, b)):
-        publish_on_each_side(([a], [b]), ([], []))
-        leaving.connection.close()
+        publish_on_each_side(([a], [b]), (AT_A, []))
+        channels["left"].connection.close()
+    channels["closed"].expect_connection_error(320)
     cluster.await_running(a, b)
-    wait_for(lambda: "left" not in a.ctl("list_queues", "name"), what="the queue of the closed connection is deleted")
-    staying.call("queue.declare", queue="kept", passive=True)
+    wait_for(lambda: a.queues() == b.queues() == ["kept", "m"], what="the queues of the closed connections are deleted")
+    channels["kept"].call("queue.declare", queue="kept", passive=True)
+    b.channel().call("queue.declare", queue="closed", exclusive=True)
 
 
 @pytest.mark.checklist("mirroring", 8)
