@@ -5,6 +5,7 @@ import subprocess
 import pytest
 
 from tests.scenarios.upgrade.baseline import ACKED, ARCHIVES, BODIES, PAGED_COUNT, nodes_of, publish_keys
+from tests.scenarios.upgrade.outcome import await_latest_level
 from tests.support.backlogs import depth
 from tests.support.mirrored import await_equal_copies, drained, fill, serves
 from tests.support.waiting import wait_for
@@ -67,6 +68,7 @@ def test_data_directories_of_a_release_open(cluster, archive):
     a, *_ = cluster.await_running(*(node.await_serving() for node in nodes))
     for queue in "quorum", "mirrored":
         await_equal_copies(a, 3, queue)
+    await_latest_level(a)
     check_definitions(a)
     check_messages(a)
     check_deduplication_keys(a, archive)
@@ -78,5 +80,6 @@ def test_backup_of_a_release_is_restored(cluster, archive):
     node, *_ = nodes_of(cluster, fixed_ports=False)
     unpack(archive, cluster, "backup")
     node.ctl("restore", cluster.folder / "backup", node.folder / "data")
-    check_definitions(node.start())
+    await_latest_level(node.start())
+    check_definitions(node)
     check_messages(node)

@@ -1,9 +1,10 @@
-"""Clusters of the latest release and of the next version, which is the last commit (run.sh)."""
+"""Clusters of the latest release and of the next version (run.sh)."""
 
 import collections
 import random
 import re
 
+from tests.scenarios.upgrade.outcome import unavailable_features
 from tests.scenarios.upgrade.versions import BASELINE, NEXT, needs_versions
 from tests.support.backlogs import PAGED, backlog
 from tests.support.doctor import KEPT, repair, with_messages
@@ -102,10 +103,11 @@ def test_features_wait_for_all_members(cluster):
     a, b, c = with_messages(baseline_cluster(cluster))
     for node in (a, b):
         replace(node, NEXT, "kept")
-    refusal = f"the feature 'next_level' needs the support of all members; upgrade or remove {c.name}"
-    assert refusal in a.run_ctl(BUILD, ("enable_feature_flag", "next_level"), 60).stderr
+    feature, *_ = unavailable_features(a)
+    refusal = f"the feature '{feature}' needs the support of all members; upgrade or remove {c.name}"
+    assert refusal in a.run_ctl(BUILD, ("enable_feature_flag", feature), 60).stderr
     replace(c, NEXT, "kept")
-    wait_for(lambda: c.ctl_code("enable_feature_flag", "next_level") == 0, what="the feature is active")
+    wait_for(lambda: c.ctl_code("enable_feature_flag", feature) == 0, what="the feature is active")
     c.stop()
     c.version = BASELINE
     c.launch()

@@ -7,6 +7,7 @@ import time
 
 import pytest
 
+from tests.scenarios.upgrade.outcome import feature_level
 from tests.scenarios.upgrade.versions import BASELINE, NEXT, needs_versions
 from tests.support.backlogs import PAGED
 from tests.support.load import Consumer, History, Publisher, Worker
@@ -106,11 +107,6 @@ class Site:
         node.restart()
         self.cluster.await_running(*self.nodes)
 
-    def level(self, node):
-        """Returns the feature level and the nodes that it waits for. Requires: the node has the next version."""
-        status = node.status()
-        return status["feature_level"], "".join(sorted(name[0] for name in status["feature_level_waits_for"]))
-
     def check(self):
         """Checks that every confirmed message and every stored value is there. Returns the nacks by queue."""
         self.await_progress()
@@ -152,13 +148,13 @@ def pair(cluster):
 def test_a_plain_upgrade_loses_nothing_and_no_replicated_queue_nacks(site):
     a, b, c = site.nodes
     site.replace(a, NEXT)
-    committed, awaited = site.level(a)
+    committed, awaited = feature_level(a)
     assert awaited == "bc"
     site.replace(c, NEXT)
-    assert site.level(a) == (committed, "b")
+    assert feature_level(a) == (committed, "b")
     site.replace(b, NEXT)
-    wait_for(lambda: site.level(c)[0] > committed, what="the level rises")
-    assert site.level(c)[1] == ""
+    wait_for(lambda: feature_level(c)[0] > committed, what="the level rises")
+    assert feature_level(c)[1] == ""
     wait_for(lambda: "a downgrade is no longer possible" in c.log(), what="the new level is logged")
     a.ctl("post_upgrade")
     assert site.check().keys() <= set(UNREPLICATED)
@@ -194,9 +190,9 @@ def test_the_way_back_before_the_level_rises_loses_nothing(site):
 def test_a_plain_upgrade_of_a_pair_loses_nothing_and_no_replicated_queue_nacks(pair, order):
     first, last = pair.nodes if order == "disc node first" else reversed(pair.nodes)
     pair.replace(first, NEXT)
-    committed, _ = pair.level(first)
+    committed, _ = feature_level(first)
     pair.replace(last, NEXT)
-    wait_for(lambda: pair.level(first)[0] > committed, what="the level rises")
+    wait_for(lambda: feature_level(first)[0] > committed, what="the level rises")
     assert pair.check().keys() <= set(UNREPLICATED)
 
 
