@@ -119,7 +119,7 @@ def continuous():
         live("crash-backlog", f"{PYTEST} tests/crash/test_backlog.py", clients, "build-tools"),
         live("crash-damage", f"{PYTEST} tests/crash/test_damage.py", clients),
         live("documents", f"{PYTEST} -n {SCENARIO_JOBS} tests/docs/test_pages.py", clients, operators, "install-documents", "install-logins", "build-tools"),
-        live("baselines", f"{PYTEST} -n 2 tests/scenarios/upgrade/test_baselines.py"),
+        live("baselines", f"{PYTEST} -n 3 tests/scenarios/upgrade/test_baselines.py tests/scenarios/upgrade/test_incidents.py"),
         Step("site", f"{PYTEST} tests/docs/test_site.py", "compute", ("install-site",)),
         live("examples", f"{PYTEST} -n 3 tests/examples", "install-examples"),
         scenarios("doctor", "build-tools"),
