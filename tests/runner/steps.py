@@ -183,6 +183,6 @@ def remaining():
         Step("containers", "tests/package/containers.sh", "systems", ("build-image",), 1200),
         calm(Step("kubernetes", KUBERNETES, "nodes", ("build-image", "install-kubernetes"), 3600)),
         Step("plain-meson", "tests/package/plain_meson.sh", "systems", ("units",), 3600),
-        live("upgrade", "tests/scenarios/upgrade/run.sh -p tests.runner.outcomes -q -rN", "build-next-version"),
+        live("upgrade", "tests/scenarios/upgrade/run.sh -p tests.runner.outcomes -q -rN -n 2", "build-next-version"),
         Step("clang-tidy", CLANG_TIDY, "compute", ("install-clang-tidy", "build"), limit_s=7200),
     ]

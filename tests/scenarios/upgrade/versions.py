@@ -11,3 +11,4 @@ NEXT = pathlib.Path(os.environ.get("WARREN_NEXT", "")).resolve()
 needs_versions = pytest.mark.skipif(
     "WARREN_NEXT" not in os.environ, reason="needs the next version; run tests/scenarios/upgrade/run.sh"
 )
+starts_with_baseline = pytest.mark.usefixtures("baseline_by_default")
