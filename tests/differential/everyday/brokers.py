@@ -1,4 +1,4 @@
-"""A cluster of either broker behind one interface. Each node has a network namespace, and default settings."""
+"""A cluster of either broker behind one interface. Each node has a network namespace, and default settings unless an event needs others."""
 
 import json
 import os
@@ -20,9 +20,9 @@ COOKIE = "THECOOKIEOFEVERYDAYEVENTS"
 class WarrenCluster:
     queue_types = QUEUE_TYPES
 
-    def __init__(self, cluster, shape):
-        self.shape = shape
-        self.nodes = namespaced_nodes(cluster, shape.nodes, ram=shape.ram_nodes)
+    def __init__(self, cluster, shape, settings):
+        self.shape, self.settings = shape, settings
+        self.nodes = namespaced_nodes(cluster, shape.nodes, *settings, ram=shape.ram_nodes)
         self.nodes[0].ctl("set_policy", "mirrored", MIRRORED, MIRRORING)
 
     def choose_affected(self):
@@ -34,6 +34,10 @@ class WarrenCluster:
 
     def pid(self, node):
         return node.process.pid
+
+    def start_together(self, nodes):
+        for node in [node.launch() for node in nodes]:
+            node.await_serving(START_WITHIN)
 
     def is_complete(self):
         return all(node.running() == self.shape.nodes for node in self.nodes)
@@ -51,12 +55,12 @@ class RabbitMQNode(Reference):
     port = 5672
     plugins = ()
 
-    def __init__(self, cluster, hosts, name, is_ram_node):
-        self.hosts, self.name, self.space = hosts, name, hosts.space(name)
+    def __init__(self, cluster, hosts, name, is_ram_node, settings):
+        self.hosts, self.name, self.space, self.is_ram_node = hosts, name, hosts.space(name), is_ram_node
         self.host = self.address = hosts.address(name)
         peers = [f"cluster_formation.classic_config.nodes.{peer} = rabbit@{peer}\n" for peer in sorted({"a", name})]
         kind = f"cluster_formation.node_type = {'ram' if is_ram_node else 'disc'}\n"
-        super().__init__(cluster, name, "".join(["loopback_users = none\n", kind, *peers]))
+        super().__init__(cluster, name, "".join(["loopback_users = none\n", kind, *peers, *(f"{line}\n" for line in settings)]))
 
     def choose_ports(self):
         """The node keeps the default ports, and needs only the cookie of its peers."""
@@ -98,18 +102,25 @@ class RabbitMQNode(Reference):
     def kill(self):
         kill_with_children(self.processes.pop())
 
-    def start(self):
+    def lose_power(self):
+        """RabbitMQ does not read the boot id."""
+        self.kill()
+
+    def launch(self):
         self.processes.append(self.run("rabbitmq-server"))
-        self.await_serving()
+        return self
+
+    def start(self):
+        self.launch().await_serving()
 
 
 class RabbitMQCluster:
     queue_types = [kind for kind in QUEUE_TYPES if not kind.nearest]
 
-    def __init__(self, cluster, shape):
-        self.shape = shape
+    def __init__(self, cluster, shape, settings):
+        self.shape, self.settings = shape, settings
         hosts = Hosts(cluster, shape.nodes)
-        self.nodes = [RabbitMQNode(cluster, hosts, name, name in shape.ram_nodes).await_serving() for name in shape.nodes]
+        self.nodes = [RabbitMQNode(cluster, hosts, name, name in shape.ram_nodes, settings).await_serving() for name in shape.nodes]
         disc_nodes = self.nodes[0].evaluate("length(rabbit_mnesia:cluster_nodes(disc))")
         assert disc_nodes == str(len(shape.nodes) - len(shape.ram_nodes)), "the number of disc nodes"
         assert self.nodes[0].succeeds("rabbitmqctl", "set_policy", "mirrored", MIRRORED, MIRRORING)
@@ -119,6 +130,12 @@ class RabbitMQCluster:
 
     def pid(self, node):
         return node.pid()
+
+    def start_together(self, nodes):
+        """Starts the disc nodes first, because a ram node exits if it finds none."""
+        for is_ram_node in (False, True):
+            for node in [node.launch() for node in nodes if node.is_ram_node == is_ram_node]:
+                node.await_serving()
 
     def is_complete(self):
         count = str(len(self.nodes))

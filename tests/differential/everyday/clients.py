@@ -50,15 +50,15 @@ class Client(threading.Thread):
         """Excuses the requests that were in flight when the client's own node stopped."""
 
     def run(self):
-        nodes = self.flow.trial.nodes
+        nodes = self.flow.trial.client_nodes
         while not self.is_ending:
-            node = nodes[self.node_number]
+            node = nodes[self.node_number % len(nodes)]
             # A node that is away refuses the connection. That only adds to the wait.
             with contextlib.suppress(OSError, Failure):
                 connection = Connection((node.address, node.port))
                 with connection.socket:
                     self.use_connection(connection.open(), node)
-            self.node_number = (self.node_number + 1) % len(nodes)
+            self.node_number += 1
             time.sleep(1 / RATE)
 
     def use_connection(self, connection, node):

@@ -2,6 +2,7 @@
 
 import contextlib
 import dataclasses
+import itertools
 import os
 import signal
 import tempfile
@@ -16,6 +17,7 @@ LENGTHS_S = (1, 5, 20)
 AWAY_S = 2  # between the end of a node and its start
 OUTAGE_S = 8  # between a crash and the start
 DECLARING_CUT_S, DECLARE_AFTER_S = 6, 1.5
+SPLIT_S = 120  # twice net_ticktime, so both nodes of a pair continue alone for a minute
 STRAIN_S = 8  # of a CPU quota or a busy disk
 QUOTA_MS, QUOTA_PERIOD_MS = 2, 100  # the period is the default of Docker and Kubernetes
 FILE_MIB = 512
@@ -29,6 +31,9 @@ class Event:
     happen: Callable  # gets the Trial
     declares_queues: bool = False  # the queues do not exist before the event
     nodes_min: int = 2
+    nodes_max: int = 3
+    has_idle_node: bool = False  # node a is the affected one, and no client connects to it
+    settings: tuple = ()  # lines of the configuration of both brokers
 
 
 def pause(seconds, trial):
@@ -80,8 +85,29 @@ def kill(trial):
 
 def power_loss(trial):
     with restarting(trial, trial.affected), isolated(trial):
-        trial.affected.kill()
+        trial.affected.lose_power()
         time.sleep(OUTAGE_S)
+
+
+def reboot(trial, nodes):
+    """The network fails first, so that no node reacts to the failure of another while they are killed in turn."""
+    trial.stopping.update(dict.fromkeys(nodes, time.monotonic()))
+    with network.cut(*itertools.combinations(trial.nodes, 2)):
+        for node in nodes:
+            node.lose_power()
+        time.sleep(OUTAGE_S)
+    trial.broker.start_together(nodes)
+    trial.stopping.clear()
+    trial.restarted.update(nodes)
+
+
+def reboot_all(trial):
+    trial.was_all_down = True
+    reboot(trial, trial.nodes)
+
+
+def reboot_others(trial):
+    reboot(trial, trial.nodes[1:])
 
 
 def two_absent(trial):
@@ -135,6 +161,18 @@ DECLARING = (
     f"One node is cut off for {DECLARING_CUT_S} s. All queues are declared {DECLARE_AFTER_S} s into the cut, "
     "and their clients begin as soon as the declaration is answered."
 )
+REBOOT = (
+    f"lose power at once, and are started {OUTAGE_S} s later with a new boot id. "
+    "Their clients are disconnected at once, and their files keep their unsynced writes."
+)
+SPLIT = f"No packet passes between the two nodes for {SPLIT_S} s. Both brokers use `{network.AUTOHEAL}`."
+ONE_SIDE = f"{SPLIT} All clients connect to the second node, which is the ram node if there is one. Each node owns one of a row's two queues."
+BOTH_SIDES = f"{SPLIT} Both nodes have clients."
+
+
+def split(name, title, description, **options):
+    return Event(name, title, description, partial(cut, SPLIT_S), nodes_max=2, settings=(network.AUTOHEAL,), **options)
+
 
 EVENTS = [
     *(Event(f"pause-{length}s", f"A pause of {length} s", PAUSE, partial(pause, length)) for length in LENGTHS_S),
@@ -147,8 +185,12 @@ EVENTS = [
     Event("kill", "A kill", KILL, kill),
     Event("power-loss", "A power loss", POWER, power_loss),
     Event("two-absent", "Two absent nodes", ABSENT, two_absent, nodes_min=3),
+    Event("reboot-others", "A reboot of the other hosts", f"All nodes except the affected one {REBOOT}", reboot_others),
+    Event("reboot-all", "A reboot of all hosts", f"All nodes {REBOOT}", reboot_all),
+    split("split-one-side", "A split with clients on one side", ONE_SIDE, has_idle_node=True),
+    split("split-both-sides", "A split with clients on both sides", BOTH_SIDES),
 ]
 
 
 def events_of(shape):
-    return [event for event in EVENTS if len(shape.nodes) >= event.nodes_min]
+    return [event for event in EVENTS if event.nodes_min <= len(shape.nodes) <= event.nodes_max]

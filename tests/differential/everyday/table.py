@@ -77,7 +77,7 @@ class Outcome:
 
     queue_type: str
     placement: str
-    was_away: bool  # the only copy of the queue, or of a partition, was on a node that stopped
+    was_away: bool  # the only replica of the queue, or of a partition, was on a node that stopped, or all nodes were down
     counts: dict  # by column
     published: int = 0
     longest_waits_s: dict = dataclasses.field(default_factory=dict)  # by the class of the client

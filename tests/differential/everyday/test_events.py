@@ -22,16 +22,16 @@ pytestmark = [
 
 @pytest.fixture(scope="module")
 def started(request):
-    """Returns the cluster of a broker by its name and shape. The events share it, because RabbitMQ starts slowly."""
+    """Returns the cluster of a broker by its name, shape and settings. The events share it, because RabbitMQ starts slowly."""
     clusters = {}
     with contextlib.ExitStack() as running:
 
-        def cluster_of(broker, shape):
-            if any(cluster.shape != shape for cluster in clusters.values()):
+        def cluster_of(broker, shape, settings):
+            if any((cluster.shape, cluster.settings) != (shape, settings) for cluster in clusters.values()):
                 running.close()
                 clusters.clear()
             if broker not in clusters:
-                clusters[broker] = BROKERS[broker](running.enter_context(running_cluster(request)), shape)
+                clusters[broker] = BROKERS[broker](running.enter_context(running_cluster(request)), shape, settings)
             return clusters[broker]
 
         yield cluster_of
@@ -46,8 +46,8 @@ def test_clients_are_no_worse_off_than_on_rabbitmq(request, started, shape, even
     if event.happen is cpu_quota:
         require_permission("create cgroups", "test", "-w", CPU_GROUPS)
     for broker in [chosen] if chosen else BROKERS:
-        trial = Trial(started(broker, shape))
-        table.record(folder, broker, shape, event.name, trial.run(event))
+        trial = Trial(started(broker, shape, event.settings), event)
+        table.record(folder, broker, shape, event.name, trial.run())
         trial.delete_queues()
     warren, rabbitmq = (table.load(folder, broker, shape).get(event.name) for broker in ("warren", "rabbitmq"))
     if not (warren and rabbitmq):

@@ -61,10 +61,11 @@ class Flow:
         counts["unanswered"] = len(outstanding) - counts["lost"] + len(self.caller.outstanding(count_end))
         counts["stuck"] = sum(not client.successes_since(event_end) for client in self.requesters)
         holders = self.trial.nodes if self.kind.name == "partitioned" else [self.owner]
+        has_lost_holder = not self.kind.is_replicated and any(node in self.trial.restarted for node in holders)
         return Outcome(
             self.kind.name,
             self.placement,
-            was_away=not self.kind.is_replicated and any(node in self.trial.restarted for node in holders),
+            was_away=has_lost_holder or self.trial.was_all_down,
             counts=dict(+counts),
             published=sum(len(one.sent_between(0, count_end)) for one in (self.publisher, self.confirming, self.caller)),
             longest_waits_s={type(client).__name__: round(client.longest_wait_s(), 2) for client in self.requesters},
@@ -73,27 +74,30 @@ class Flow:
 
 
 class Trial:
-    def __init__(self, broker):
-        self.broker = broker
+    def __init__(self, broker, event):
+        self.broker, self.event = broker, event
         self.await_cluster()
         broker.choose_affected()
-        self.nodes = broker.nodes
+        self.nodes = sorted(broker.nodes, key=lambda node: node.name) if event.has_idle_node else broker.nodes
+        self.client_nodes = self.nodes[1:] if event.has_idle_node else self.nodes
         self.affected = self.nodes[0]
         self.stopping = {}  # for a node that stops or is away: when it got the signal
         self.restarted = set()
+        self.was_all_down = False
         self.beginnings = []  # the futures of begin_flows()
-        self.flows = [Flow(self, kind, placement) for kind in broker.queue_types for placement in PLACEMENTS]
+        placements = [name for name, (near, _) in PLACEMENTS.items() if self.nodes[near] in self.client_nodes]
+        self.flows = [Flow(self, kind, placement) for kind in broker.queue_types for placement in placements]
         self.requesters = [client for flow in self.flows for client in flow.requesters]
 
-    def run(self, event):
+    def run(self):
         """Returns an outcome for each queue."""
         with self.ending_clients():
-            if not event.declares_queues:
+            if not self.event.declares_queues:
                 for flow in self.flows:
                     flow.begin()
                 self.await_copies(self.affected)
                 assert self.await_service(), "not all clients work before the event"
-            event.happen(self)
+            self.event.happen(self)
             event_end = time.monotonic()
             for beginning in self.beginnings:
                 beginning.result()
