@@ -58,7 +58,22 @@ void QueueReconciler::start(const RecoveredBodies& bodies, std::vector<broker::R
       restore(std::move(queue), now, effects);
     else if (definition == nullptr && !is_registered(catalog_, settings_.identity))
       recovered_early_.emplace(id, std::move(queue));
+    else if (definition == nullptr)
+      erase(queue, effects);
   }
+}
+
+// The next recovery would erase them too, unless the deletion is discarded with its generation before that.
+void QueueReconciler::erase(const broker::RecoveredQueue& deleted, HostEffects effects) {
+  const QueueId id = deleted.meta.queue;
+  for (const broker::ChunkMeta& meta : deleted.chunks) {
+    queues_.paging().bodies().restore(meta);
+    effects.erased_chunks.push_back(meta.key);
+  }
+  wal_tracker_.mark_changed(id);
+  if (!deleted.chunks.empty() || !deleted.messages.empty())
+    effects.wal.removed_below(id, deleted.meta.next_position, queues_.divergent().reserved(id));
+  if (deleted.copy.stamp.epoch) effects.wal.stamp(id, broker::kDroppedCopy);
 }
 
 void QueueReconciler::restore(broker::RecoveredQueue recovered, const Now& now, HostEffects effects) {
