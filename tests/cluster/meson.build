@@ -1,4 +1,5 @@
 cluster_tests = files(
+  'controller/cluster_shape_test.cpp',
   'controller/cluster_view_test.cpp',
   'controller/control_messages_test.cpp',
   'controller/controller_effects_test.cpp',
@@ -41,9 +42,11 @@ cluster_tests = files(
   'membership/restored_member_test.cpp',
   'netsplit/forced_recovery_test.cpp',
   'netsplit/handling_test.cpp',
+  'netsplit/lost_logs_test.cpp',
   'netsplit/netsplit_handler_test.cpp',
   'netsplit/partial_netsplit_test.cpp',
   'netsplit/pause_rule_test.cpp',
+  'netsplit/recovery_triggers_test.cpp',
   'placement/planner_test.cpp',
   'peer_protocol_test.cpp',
   'raft/commit_rule_test.cpp',

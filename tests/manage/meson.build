@@ -22,6 +22,7 @@ manage_tests = files(
   'secret/secret_test.cpp',
   'core/sorted_runs_test.cpp',
   'definitions/definition_operations_test.cpp',
+  'definitions/discarded_test.cpp',
   'definitions/export_test.cpp',
   'definitions/import_run_test.cpp',
   'definitions/import_test.cpp',

@@ -82,12 +82,12 @@ TEST_CASE("confirms and counts for a closed channel are dropped") {
   CHECK(undeliverable_event(InspectReply{kQueue, kChannel, 1, 2}).empty());
 }
 
-TEST_CASE("a publish to a deleted queue counts as confirmed") {
-  const auto confirmed = reply<PublishConfirmed>(Enqueue{broker::testing::message("key"), kSession, kChannel, 9});
-  CHECK(confirmed.channel == kChannel);
-  CHECK(confirmed.first == 9);
-  CHECK(confirmed.last == 9);
-  CHECK(undeliverable_command(Enqueue{broker::testing::message("key"), kSession, kChannel, 0}).empty());
+TEST_CASE("a missing queue counts as deleted only for a route that was current in the same generation") {
+  CHECK(RouteBasis().explain_absence(0) == Absence::unknown);
+  CHECK(RouteBasis::current_in(0).explain_absence(0) == Absence::deleted_since);
+  CHECK(RouteBasis::current_in(77).explain_absence(77) == Absence::deleted_since);
+  CHECK(RouteBasis::current_in(77).explain_absence(88) == Absence::unknown);
+  CHECK(RouteBasis::current_in(0).explain_absence(88) == Absence::unknown);
 }
 
 TEST_CASE("requests to a deleted queue are answered as gone") {

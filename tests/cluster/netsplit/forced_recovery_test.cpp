@@ -93,23 +93,6 @@ TEST_CASE("two nodes that refuse each other's connections continue alone no soon
   CHECK(cluster.node(1).controller->generation().id != generation);
 }
 
-TEST_CASE("one of two nodes does not continue alone if its own removal may have been committed") {
-  for (const NodeId removed : {NodeId(1), NodeId(2)}) {
-    TestView cluster(2);
-    cluster.isolate();
-    LogCommand removal;
-    removal.proposer = NodeId(2);
-    removal.incarnation = 2;
-    removal.seq = 1;
-    removal.command = broker::encode(broker::Command(broker::RemoveNode{removed}));
-    cluster.log.append({{.term = 1, .index = 1}, raft::EntryType::command, encode(removal)});
-    ForcedRecovery recovery(cluster.generation, {});
-    StepEffects effects(0);
-    for (const Instant now : {5000, 10'000}) recovery.step(Update{}, cluster.view(), now, effects);
-    CHECK(effects.forces_recovery == (removed != cluster.identity.self));
-  }
-}
-
 TEST_CASE("if both nodes forced a recovery, the one with the lower name keeps its generation") {
   ControllerCluster cluster;
   cluster.settings.wait_limit_ms = ControllerCluster::kShortWaitLimit_ms;
@@ -128,9 +111,8 @@ TEST_CASE("if both nodes forced a recovery, the one with the lower name keeps it
     CHECK(cluster.node(at).catalog->find_vhost("second") == nullptr);
     CHECK(cluster.node(at).controller->status().configuration.voter_count() == 2);
   }
-  // The node that follows logs it.
   using Keys = std::vector<std::string>;
-  CHECK(cluster.node(1).event_texts == Keys{"node.unreachable n2", "node.reachable n2"});
+  CHECK(cluster.node(1).event_texts == Keys{"node.unreachable n2", "node.reachable n2", "partition.resolved n1"});
   CHECK(cluster.node(2).event_texts ==
         Keys{"node.unreachable n1", "node.reachable n1", "partition.began n1", "partition.ended n1"});
 }
@@ -164,21 +146,6 @@ TEST_CASE("no node of a cluster of three forces a recovery, whatever the types o
     }
 }
 
-TEST_CASE("one of two voters forces no recovery if the cluster has a third node without a vote") {
-  TestView cluster(3);
-  std::vector<raft::Member> members{{NodeId(1), kDiscMember, true, 1}, {NodeId(2), kDiscMember, true, 2}};
-  SUBCASE("it is a learner") { members.push_back({NodeId(3), kDiscMember, false, 3}); }
-  SUBCASE("it has not followed an operator's forced recovery yet") {}
-  cluster.applied = cluster.raft.configuration = raft::Configuration(members);
-  cluster.isolate();
-  ForcedRecovery recovery(cluster.generation, {});
-  for (const Instant now : {5000, 9000}) {
-    StepEffects effects(0);
-    recovery.step(Update{}, cluster.view(), now, effects);
-    CHECK_FALSE(effects.forces_recovery);
-  }
-}
-
 TEST_CASE("the generation of an operator wins against one that began by itself, whatever the names") {
   ControllerCluster cluster;
   cluster.start({Kinds::disc, Kinds::disc});
@@ -203,36 +170,57 @@ TEST_CASE("a generation takes precedence over its ancestors, and otherwise by th
   CHECK_FALSE(takes_precedence(of_a, of_a));
 }
 
-TEST_CASE("an isolated node of two recovers after a short time, unless its configuration is not applied yet") {
-  for (const bool is_applied : {true, false}) {
-    TestView cluster(2);
-    cluster.isolate();
-    if (!is_applied) cluster.applied = {};
-    ForcedRecovery recovery(cluster.generation, {});
-    StepEffects early(0);
-    recovery.step(Update{}, cluster.view(), 5000, early);
-    CHECK_FALSE(early.forces_recovery);
-    StepEffects later(0);
-    recovery.step(Update{}, cluster.view(), 5400, later);
-    CHECK(later.forces_recovery == is_applied);
+TEST_CASE("the order of two generations is force_boot, use, a disc node, the name") {
+  LogGeneration best{10, {1}, "a@h"};
+  LogGeneration other{20, {1}, "b@h"};
+  CHECK(takes_precedence(best, other));
+  best.is_from_ram_node = true;
+  CHECK(takes_precedence(other, best));
+  best.is_used = true;
+  CHECK(takes_precedence(best, other));
+  other.operator_recoveries = 1;
+  CHECK(takes_precedence(other, best));
+}
+
+TEST_CASE("the used side of a split wins, once the feature level allows that") {
+  for (const FeatureLevel level : {kOldestPeerLevel, kUsedSideWins.level}) {
+    ControllerCluster cluster;
+    cluster.settings.wait_limit_ms = ControllerCluster::kShortWaitLimit_ms;
+    cluster.feature_levels = {{1, level}, {2, kFeatureLevel}};
+    cluster.start({Kinds::disc, Kinds::disc});
+    cluster.node(1).disconnected = true;
+    cluster.advance(3000);
+    cluster.node(2).controller->on_used(cluster.now);
+    cluster.node(1).disconnected = false;
+    cluster.advance(5000);
+    for (const std::uint32_t at : {1u, 2u})
+      CHECK(cluster.node(at).controller->generation().recovered_by == (level == kOldestPeerLevel ? "n1" : "n2"));
   }
 }
 
-TEST_CASE("one of two voters forces no recovery if a third has resigned, nor while it stops") {
-  for (const std::uint32_t nodes : {2u, 3u}) {
-    TestView cluster(nodes);
-    if (nodes == 3)
-      cluster.applied = cluster.raft.configuration =
-          *cluster.applied.with_change({raft::MembershipChange::Op::resign, NodeId(3), raft::MemberKind::none, 0});
-    cluster.isolate();
-    ClusterView view = cluster.view();
-    view.is_shutting_down = nodes == 2;
-    ForcedRecovery recovery(cluster.generation, {});
-    for (const Instant now : {5000, 9000}) {
-      StepEffects effects(0);
-      recovery.step(Update{}, view, now, effects);
-      CHECK_FALSE(effects.forces_recovery);
-    }
+TEST_CASE("a generation is not announced until its mark of use is durable") {
+  TestView cluster(2);
+  cluster.raft.applied = 1;
+  for (const NodeId node : {NodeId(1), NodeId(2)})
+    REQUIRE(cluster.catalog.apply(broker::NodeUp{.node = node, .incarnation = 9, .host = "h", .cluster_port = 1, .feature_level = kFeatureLevel}).ok());
+  ForcedRecovery recovery({20, {1}, "n1"});
+  StepEffects effects(0);
+  recovery.step(GenerationUsed{}, cluster.view(), 0, effects);
+  REQUIRE(effects.output.changed_generation.value().is_used);
+  recovery.step(OtherGenerationSeen{NodeId(2)}, cluster.view(), 0, effects);
+  CHECK(effects.output.control_messages.empty());
+  recovery.on_durable();
+  recovery.step(OtherGenerationSeen{NodeId(2)}, cluster.view(), 0, effects);
+  CHECK(effects.output.control_messages.size() == 1);
+
+  SUBCASE("nor does the node follow a forced node of an older version") {
+    GenerationNotice forced{{30, {1}, "n2", 1}};
+    recovery.step(Received<GenerationNotice>{NodeId(2), forced}, cluster.view(), 0, effects);
+    CHECK_FALSE(effects.follows);
+    CHECK(effects.output.log_lines.back().text.ends_with("until you upgrade that node"));
+    forced.feature_level = kFeatureLevel;
+    recovery.step(Received<GenerationNotice>{NodeId(2), forced}, cluster.view(), 0, effects);
+    CHECK(effects.follows);
   }
 }
 

@@ -112,12 +112,12 @@ TEST_CASE_FIXTURE(ForkFixture, "a majority that loses knows what it has accepted
   for (const DivergentQueue& one : found) {
     CHECK(one.is_new == (one.definition.name == "later"));
     CHECK(one.is_divergent(next_in(catalog)));
-    CHECK(one.is_divergent(shared) == one.is_new);
+    CHECK(one.is_divergent(shared));
   }
 }
 
 TEST_CASE_FIXTURE(ForkFixture,
-                  "an epoch that the winner has missed is divergent, though another queue has a higher one") {
+                  "the whole replica is divergent if the winner has missed a change of its owner") {
   const Position shared = next_in(catalog);
   for (const NodeId to : {kPeerNode, kLocalNode})
     apply(broker::TransferOwner{queue, catalog.queue(queue)->ref.epoch, to});
@@ -127,7 +127,7 @@ TEST_CASE_FIXTURE(ForkFixture,
   SUBCASE("after two") { peer.start_generation({kPeerNode, 89}); }
   const DivergentQueue found = follow_peer().at(0);
   CHECK(found.is_divergent(next_in(catalog)));
-  CHECK_FALSE(found.is_divergent(shared));
+  CHECK(found.is_divergent(shared));
   CHECK_FALSE(found.is_divergent(next_in(peer)));
 }
 
@@ -148,39 +148,37 @@ TEST_CASE_FIXTURE(ForkFixture, "an epoch is divergent if the winner has missed t
   }
 }
 
-TEST_CASE_FIXTURE(ForkFixture,
-                  "a queue that the winner has deleted as empty is divergent only if it has changed since") {
-  broker::QueueDefinition durable;
-  durable.vhost = catalog.find_vhost("/")->id;
-  durable.name = "durable";
-  durable.owner = kLocalNode;
-  durable.durable = true;
-  for (broker::Catalog* log : {&catalog, &peer}) REQUIRE(log->apply(broker::DeclareQueue{durable}).ok());
-  queue = catalog.find_queue(durable.vhost, durable.name)->ref.id;
+TEST_CASE("the whole replica is divergent exactly if the winner's queue may lack older messages") {
+  for (unsigned facts = 0; facts < 16; ++facts) {
+    const bool has_own_generation = (facts & 1) != 0;
+    const bool has_winner_deleted_it = (facts & 2) != 0;
+    const bool has_winner_missed_change = (facts & 4) != 0;
+    const bool is_winner_from_backup = (facts & 8) != 0;
+    CAPTURE(facts);
+    ForkFixture fork;
+    const Position shared = fork.next_in(fork.catalog);
+    const broker::QueueDefinition& here = *fork.catalog.queue(fork.queue);
+    if (has_winner_missed_change)
+      fork.apply(broker::SetInSync{fork.queue, here.ref.epoch, here.mirrors_version, kPeerNode, false});
+    if (has_own_generation) fork.catalog.start_generation({kLocalNode, 77, {}, {kPeerNode}});
+    fork.peer.start_generation({.founder = kPeerNode, .id = 88, .is_from_backup = is_winner_from_backup});
+    const Position of_winner = fork.next_in(fork.peer);
+    if (has_winner_deleted_it) REQUIRE(fork.peer.apply(broker::DeleteQueue{fork.queue}).ok());
+    const std::vector<DivergentQueue> found = fork.follow_peer();
+    const auto is_divergent = [&](Position position) { return !found.empty() && found[0].is_divergent(position); };
+    CHECK(is_divergent(shared) ==
+          ((has_own_generation && has_winner_deleted_it) || has_winner_missed_change || is_winner_from_backup));
+    if (has_own_generation) CHECK(is_divergent(fork.next_in(fork.catalog)));
+    if (!has_winner_deleted_it) CHECK_FALSE(is_divergent(of_winner));
+  }
+}
+
+TEST_CASE_FIXTURE(ForkFixture, "an entry of the log that the winner has missed makes only its own queue divergent") {
   const Position shared = next_in(catalog);
-  peer.start_generation({kPeerNode, 88});
-  const broker::QueueDefinition& there = *peer.queue(queue);
-  broker::DeleteOwnedQueue deletion{there.ref, peer.node(there.owner)->incarnation};
-  deletion.has_condition = true;
-  REQUIRE(peer.apply(deletion).ok());
-  REQUIRE(peer.queue(queue) == nullptr);
-  SUBCASE("it has not changed") { CHECK(follow_peer().empty()); }
-  SUBCASE("it has only been through the forced recovery of an ordinary split brain") {
-    catalog.start_generation({kLocalNode, 77});
-    const std::vector<DivergentQueue> found = follow_peer();
-    REQUIRE(found.size() == 2);
-    for (const DivergentQueue& one : found) CHECK_FALSE(one.is_divergent(shared));
-  }
-  SUBCASE("a mirror has left the in-sync set") {
-    const broker::QueueDefinition& here = *catalog.queue(queue);
-    apply(broker::SetInSync{queue, here.ref.epoch, here.mirrors_version, kPeerNode, false});
-    CHECK(follow_peer().at(0).is_divergent(shared));
-  }
-  SUBCASE("it has had other owners") {
-    for (const NodeId to : {kPeerNode, kLocalNode})
-      apply(broker::TransferOwner{queue, catalog.queue(queue)->ref.epoch, to});
-    CHECK(follow_peer().at(0).is_divergent(next_in(catalog)));
-  }
+  declare_queue("later");
+  catalog.start_generation({kLocalNode, 77, {}, {kPeerNode}});
+  peer.start_generation({kPeerNode, 88, {}, {kLocalNode}});
+  for (const DivergentQueue& one : follow_peer()) CHECK(one.is_divergent(shared) == (one.definition.name == "later"));
 }
 
 TEST_CASE_FIXTURE(ForkFixture, "messages of a generation whose beginning a power loss has taken are divergent") {

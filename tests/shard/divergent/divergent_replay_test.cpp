@@ -128,21 +128,15 @@ TEST_CASE_FIXTURE(ReplayFixture, "divergent messages wait for an owner that is a
   CHECK(publish(250) == Keys{"1"});
 }
 
-TEST_CASE_FIXTURE(ReplayFixture, "the deletion of their queue drops divergent messages, and says so") {
+TEST_CASE_FIXTURE(ReplayFixture, "the deletion of a transient queue drops its divergent messages, and says so") {
   hold("q", 2, true);
+  held->queue.definition.durable = false;
   CHECK(publish().size() == 2);
   apply(broker::DeleteQueue{target});
   confirm(0, 1);
-  SUBCASE("deleted") {
-    publish();
-    CHECK(left() == 0);
-    CHECK(replay.take_results(0).log.back().ends_with("2 dropped, because the queue no longer exists"));
-  }
-  SUBCASE("missing in another generation") {
-    replay.on_generation_changed();
-    publish();
-    CHECK(left() == 2);
-  }
+  publish();
+  CHECK(left() == 0);
+  CHECK(replay.take_results(0).log.back().ends_with("2 dropped, because the queue no longer exists"));
 }
 
 TEST_CASE_FIXTURE(ReplayFixture, "a durable queue that only the discarded generation had is declared again") {
@@ -156,23 +150,18 @@ TEST_CASE_FIXTURE(ReplayFixture, "a durable queue that only the discarded genera
   CHECK(catalog.queue(sent.front().to.id)->durable);
 }
 
-TEST_CASE_FIXTURE(ReplayFixture, "a queue that is deleted as empty during a replay is declared again") {
-  catalog.start_generation({.founder = kPeerNode, .id = 7, .excluded_nodes = {}});
-  hold("new", 1, true);
-  const VhostId vhost = catalog.queue(target)->vhost;
-  // More often than the catalog can remember.
-  for (std::size_t times = 0; times <= broker::VhostDefinition::kConditionallyDeletedMax; ++times) {
+TEST_CASE_FIXTURE(ReplayFixture, "a durable queue that is deleted during a replay is declared again") {
+  hold("new", 1);
+  for (int times = 0; times < 3; ++times) {
     proposals.clear();
     REQUIRE(publish(1000).empty());
     REQUIRE(proposals.size() == 1);
     apply(proposals.front().command);
     REQUIRE(publish(1000) == Keys{"1"});
-    apply(broker::DeleteOwnedQueue{sent.front().to, 7, broker::DeletionCause::request, true});
+    apply(broker::DeleteQueue{sent.front().to.id});
     confirm(0, 0);
   }
   CHECK(left() == 1);
-  CHECK(catalog.vhost(vhost)->conditionally_deleted.size() == broker::VhostDefinition::kConditionallyDeletedMax);
-  CHECK(catalog.vhost(vhost)->was_deleted_conditionally(target));
 }
 
 TEST_CASE_FIXTURE(ReplayFixture, "a replay continues as soon as its queue is declared, before that can expire") {
@@ -186,7 +175,7 @@ TEST_CASE_FIXTURE(ReplayFixture, "a replay continues as soon as its queue is dec
   CHECK(publish() == Keys{"1"});
 }
 
-TEST_CASE_FIXTURE(ReplayFixture, "a queue whose arguments a ram node has not stored is left to its application") {
+TEST_CASE_FIXTURE(ReplayFixture, "a queue whose arguments an older version has not stored is left to its application") {
   hold("new", 1, true);
   held->queue.definition.lacks_arguments = true;
   proposals.clear();

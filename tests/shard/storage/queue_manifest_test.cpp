@@ -81,7 +81,8 @@ TEST_CASE("a ram node writes the names of its durable queues and their vhosts, a
   CHECK(recovered->node_count() == 2);
   REQUIRE(recovered->queue(own) != nullptr);
   CHECK(recovered->queue(own)->name == "own");
-  CHECK(recovered->queue(own)->lacks_arguments);
+  CHECK_FALSE(recovered->queue(own)->lacks_arguments);
+  CHECK(recovered->queue(own)->arguments == node.catalog.queue(own)->arguments);
   CHECK(recovered->vhost(recovered->queue(own)->vhost)->name == "v");
 }
 

@@ -110,16 +110,11 @@ void ClusterChecks::check_arguments(const Member& member) {
   if (vhost == nullptr) return;
   for (const Entity& entity : entities_) {
     const broker::QueueDefinition* queue = entity.of_client ? catalog.find_queue(vhost->id, entity.name) : nullptr;
-    if (queue == nullptr || queue->lacks_arguments) continue;
+    if (queue == nullptr) continue;
     const broker::QueueDefinition& first = first_definitions_.try_emplace(entity.name, *queue).first->second;
     if (first.ref.id != queue->ref.id && !entity.is_converted && first.arguments != queue->arguments)
       sim_.fail("a queue that is declared again has its arguments", "{} on {}", entity.name, member.identity.name);
   }
-}
-
-const broker::QueueDefinition* ClusterChecks::first_definition(const std::string& name) const {
-  const auto found = first_definitions_.find(name);
-  return found == first_definitions_.end() ? nullptr : &found->second;
 }
 
 void ClusterChecks::observe_copy(Member& member, ShardIndex index) {
@@ -145,8 +140,7 @@ void ClusterChecks::on_vote(const raft::MessageHeader& by, NodeId candidate) {
               candidate.value, by.term);
 }
 
-void ClusterChecks::on_state_lost(const Member& member) {
-  const Revision stored = member.shard->catalog().revision();
+void ClusterChecks::on_state_lost(const Member& member, Revision stored) {
   std::erase_if(catalogs_, [&](const auto& entry) {
     const auto& [at, seen] = entry;
     return seen.alone && seen.by == member.identity.name && at.second > stored.value;
@@ -266,15 +260,11 @@ void ClusterChecks::check_definitions(const Member& any) {
 }
 
 void ClusterChecks::check_exclusive_queue(const Member& any, const Entity& queue) {
-  const cluster::LogGeneration& last = any.controller()->generation();
   if (is_abandoned(queue.created_in, any) || leaving_.contains(queue.owner)) return;
   // A node loses them if it was down for `net_ticktime`, or down behind a port that kept refusing connections.
   const broker::NodeDefinition* owner = any.shard->catalog().node(queue.owner);
   const bool may_have_ended = timeouts_.ended_after_ms < Timeouts::kEndedAfter_ms || given_up_.contains(queue.owner);
   if (may_have_ended && owner != nullptr && owner->down_count != 0) return;
-  // Known gap: if a pair of nodes splits twice, a queue that was declared while its node rejoined after the first split
-  // can be missing after the second.
-  if (last.ancestors.size() > 1) return;
   ++counts["exclusive queues of open connections"];
   if (!exists_in(any.shard->catalog(), queue))
     sim_.fail("an exclusive queue lives as long as its connection", "{} is gone", queue.name);

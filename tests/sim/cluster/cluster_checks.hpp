@@ -85,7 +85,7 @@ class ClusterChecks {
 
   // The member has recovered after a power loss. Catalog revisions that only it had seen, and that its disk lost, may
   // come again with other contents.
-  void on_state_lost(const Member& member);
+  void on_state_lost(const Member& member, Revision stored);
   // Checks that a ram node or witness has stored no definitions except its own queues, and no Raft log.
   void check_disk_of_ram_node(const Member& member, const shard::RecoveredNode& recovered);
   // Call after a step of the controller shard. Checks that a term has one leader, and that equal revisions have equal
@@ -119,8 +119,6 @@ class ClusterChecks {
   static bool is_abandoned(std::uint64_t generation, const Member& any);
   // The port of this running node has refused connections for so long that its process may count as ended.
   void on_given_up(NodeId node) { given_up_.insert(node); }
-  // The definition with which a queue of this name first appeared in a catalog; null: none has.
-  const broker::QueueDefinition* first_definition(const std::string& name) const;
   // Requires: the connection that declared the queue is still open.
   void check_exclusive_queue(const Member& any, const Entity& queue);
 

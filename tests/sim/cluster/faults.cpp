@@ -242,7 +242,7 @@ void World::start(Member& member) {
            agreement.entries.size());
   if (registry_) registry_->on_start(member, settings);
   start_shards(member, settings, *std::move(recovered));
-  if (std::exchange(member.lost_power, false)) checks_.on_state_lost(member);
+  if (std::exchange(member.lost_power, false)) checks_.on_state_lost(member, member.shard->catalog().revision());
   member.seen_revision = {};
   member.started_at = member.thawed_at = sim_.now;
   member.frozen_until = 0;

@@ -165,36 +165,6 @@ void World::reset_abandoned_nodes() {
   }
 }
 
-// A ram node that has restarted does not know the arguments of a queue of an abandoned generation. It keeps the
-// messages until the application declares that queue again (decision 24).
-void World::declare_awaited_queues() {
-  if (!faults_off_) return;
-  if (swarm_) return swarm_->declare_awaited();
-  for (const auto& member : members_) {
-    const broker::VhostDefinition* vhost = member->up() ? member->shard->catalog().find_vhost("/") : nullptr;
-    if (vhost == nullptr || member->frozen(sim_.now)) continue;
-    std::vector<broker::QueueDefinition> awaited;
-    for (const ShardThread& thread : member->threads)
-      thread.shard->queues().divergent().for_each([&](const shard::HeldMessages& held) {
-        const broker::QueueDefinition* first = checks_.first_definition(held.queue.definition.name);
-        if (first == nullptr || !held.queue.definition.lacks_arguments) return;
-        if (held.obstacle != manage::ReplayObstacle::no_queue) return;
-        awaited.push_back({.ref = {},
-                           .vhost = vhost->id,
-                           .name = first->name,
-                           .durable = true,
-                           .exclusive_owner = {},
-                           .arguments = first->arguments,
-                           .owner = member->identity.self,
-                           .type = first->type});
-      });
-    for (broker::QueueDefinition& queue : awaited) {
-      ++checks_.counts["queues declared again by their application"];
-      feed(*member, shard::AdminProposal{++requests_, "operator", broker::DeclareQueue{std::move(queue)}});
-    }
-  }
-}
-
 // A node first stops; later another one removes it. At least one disc node stays in the cluster.
 void World::remove_node(Member& at) {
   for (const auto& member : members_) {

@@ -205,7 +205,6 @@ class World {
   void joined(const Member& at, MemberIndex joiner);
   void repeat_joins();
   void reset_abandoned_nodes();
-  void declare_awaited_queues();
   void left(NodeId node);
 
   // membership/processes.cpp

@@ -89,7 +89,7 @@ TEST_CASE("only the present epoch and process of its owner delete a queue") {
   CHECK(mirrored.catalog.queue(kQueue) == nullptr);
 }
 
-TEST_CASE("the catalog remembers the replicated queues that were deleted as empty or unused") {
+TEST_CASE("for the previous release, the catalog lists the replicated queues that were deleted as empty or unused") {
   const auto is_remembered = [](FeatureLevel level, bool is_replicated, DeletionCause cause, bool has_condition) {
     MirroredQueueFixture mirrored({kFirstMirror}, level, true);
     // The fixture's queue has the mirrors_version of one that was never replicated.
@@ -97,7 +97,7 @@ TEST_CASE("the catalog remembers the replicated queues that were deleted as empt
     const VhostId vhost = mirrored.queue().vhost;
     mirrored.apply(DeleteOwnedQueue{mirrored.queue().ref, 7, cause, has_condition});
     REQUIRE(mirrored.catalog.queue(kQueue) == nullptr);
-    return mirrored.catalog.vhost(vhost)->was_deleted_conditionally(kQueue);
+    return mirrored.catalog.vhost(vhost)->conditionally_deleted == std::vector{kQueue};
   };
   const FeatureLevel level = 3;
   CHECK(is_remembered(level, true, DeletionCause::request, true));

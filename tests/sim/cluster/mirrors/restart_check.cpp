@@ -26,8 +26,12 @@ broker::PositionSet positions_of(const broker::RecoveredQueue& recovered) {
   return broker::PositionSet::from_ranges(std::move(ranges));
 }
 
-void RestartCheck::crashes(const Member& member, CrashKind kind) {
+void RestartCheck::forget(const Member& member) {
   std::erase_if(positions_, [&](const auto& one) { return one.first.first == member.index; });
+}
+
+void RestartCheck::crashes(const Member& member, CrashKind kind) {
+  forget(member);
   if (kind == CrashKind::power || member.storage->failed()) return;
   for (const ShardThread& thread : member.threads) {
     const shard::QueueHost& host = thread.shard->queues();

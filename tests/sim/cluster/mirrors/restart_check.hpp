@@ -23,6 +23,8 @@ class RestartCheck {
 
   // Notes the messages of the member. Requires: its shard and its disk still exist.
   void crashes(const Member& member, CrashKind kind);
+  // The member's disk has been replaced.
+  void forget(const Member& member);
   // Compares them with what the next process of the member recovered.
   void starts(const Member& member, const shard::RecoveredNode& recovered);
 

@@ -41,17 +41,10 @@ void SwarmWork::declare_awaited() {
     for (const ShardThread& thread : member->threads)
       thread.shard->queues().divergent().for_each([&](const shard::HeldMessages& held) {
         const broker::QueueDefinition& former = held.queue.definition;
-        if (held.obstacle == manage::ReplayObstacle::no_queue && (former.lacks_arguments || former.is_delayed()))
+        if (held.obstacle == manage::ReplayObstacle::no_queue && former.is_delayed())
           awaited.insert(former.name);
       });
     const VhostId vhost_id = vhost->id;
-    for (const swarm::QueueHistory& queue : history_.queues) {
-      if (!awaited.contains(queue.declaration.name)) continue;
-      broker::DeclareQueue declare{queue.declaration};
-      declare.queue.vhost = vhost_id;
-      declare.queue.owner = member->identity.self;
-      propose(*member, std::move(declare));
-    }
     for (const swarm::ExchangeHistory& exchange : history_.exchanges)
       if (awaited.contains(exchange.name))
         propose(*member, broker::DeclareExchange{{.id = {},

@@ -107,6 +107,8 @@ void SwarmWork::back_up_or_restore(Member& member) {
   split_watch_.on_restore(restored);
   restored.storage->expect_damage();
   world_.crash(restored, CrashKind::power, world_.random_duration(kNodeAwayMax));
+  world_.restarts_.forget(restored);
+  world_.checks_.on_state_lost(restored, {});
   restored.storage->disk().restore(backup_->disk);
   restored.identity.is_restored = true;
 }

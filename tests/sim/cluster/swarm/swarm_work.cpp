@@ -9,6 +9,17 @@
 namespace warren::sim::multi_node {
 namespace {
 
+// A client learns only after the step that the broker has closed its connection.
+bool is_running(const Member& server, SessionId id) {
+  const auto shard = server.session_shards.find(id);
+  if (shard == server.session_shards.end()) return false;
+  const broker::session::Session* session = server.threads[shard->second].shard->sessions().session(id);
+  return session == nullptr || session->running();  // null: it is moving to that shard
+}
+
+}  // namespace
+namespace {
+
 constexpr Micros kSwarmFaultMax = 2500 * kMilli;
 constexpr Micros kSwarmClockErrorMax = 2 * kSecond;
 constexpr std::uint64_t kAboveWatermarkBytes = std::uint64_t{1} << 31;
@@ -23,8 +34,9 @@ SwarmWork::SwarmWork(World& world, std::uint64_t seed)
       watch_(world.sim_, history_,
              [this](const SessionRef& session) {
                return std::ranges::any_of(clients_, [&](const swarm::SwarmClient& client) {
-                 return client.session() == session.id && client.is_open() &&
-                        world_.members_[client.at()]->identity.self == session.node;
+                 const Member& server = *world_.members_[client.at()];
+                 return client.session() == session.id && client.is_open() && server.identity.self == session.node &&
+                        is_running(server, session.id);
                });
              }),
       split_watch_(world.sim_, history_, world.members_),

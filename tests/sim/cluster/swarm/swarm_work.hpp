@@ -32,7 +32,7 @@ class SwarmWork {
   void on_process_end(const Member& member);
   // Ends the faults that only this mix has, and the requests of its clients.
   void heal();
-  // Declares the queues and delayed exchanges again for which divergent messages wait, as their application would.
+  // Declares the delayed exchanges again for which divergent messages wait, as their application would.
   void declare_awaited();
   // Requires: the cluster has converged.
   void check_end();

@@ -1,4 +1,5 @@
 // Checks that clients and operators get a reply in time, whatever the state of the cluster.
+#include "tests/sim/cluster/swarm/swarm_work.hpp"
 #include "tests/sim/cluster/world.hpp"
 
 namespace warren::sim::multi_node {
@@ -19,7 +20,7 @@ void World::on_event(Member&, CheckTimeouts& event) {
   schedule(kReplyCheckEach, 0, event);
   check_commands_answered();
   reset_abandoned_nodes();
-  declare_awaited_queues();
+  if (faults_off_ && swarm_) swarm_->declare_awaited();
   report_disks();
   if (elastic_) elastic_->shut_down_removed();
   if (disks_) disks_->take_snapshots();
