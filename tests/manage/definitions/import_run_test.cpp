@@ -65,6 +65,20 @@ TEST_CASE("an import ends at the first error, after the replies to the other com
         "the import stopped partway, and the definitions imported so far remain: the queue limit is reached");
 }
 
+TEST_CASE("an import accepts the deduplication arguments that an older release has stored") {
+  broker::Catalog catalog;
+  import_file(catalog, R"({"vhosts": [{"name": "v"}],
+      "exchanges": [{"vhost": "v", "name": "e", "type": "direct", "arguments": {"x-message-deduplication": true}}],
+      "queues": [
+        {"vhost": "v", "name": "invalid", "durable": true, "arguments": {"x-message-deduplication": "perhaps"}},
+        {"vhost": "v", "name": "stream", "durable": true,
+         "arguments": {"x-queue-type": "stream", "x-message-deduplication": true}}]})");
+  const VhostId vhost = catalog.find_vhost("v")->id;
+  CHECK(catalog.find_exchange(vhost, "e") != nullptr);
+  CHECK(catalog.find_queue(vhost, "invalid") != nullptr);
+  CHECK(catalog.find_queue(vhost, "stream") != nullptr);
+}
+
 TEST_CASE("an import into a vhost that was deleted fails") {
   broker::Catalog catalog;
   REQUIRE(catalog.apply(broker::AddVhost{"v"}).ok());
