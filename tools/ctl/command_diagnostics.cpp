@@ -20,6 +20,14 @@ bool has_option(const manage::Operation& operation, std::string_view name) {
   return std::ranges::find(operation.options, name, &manage::Option::name) != operation.options.end();
 }
 
+// During a rolling upgrade, this runs against a node of version 0.6.0, which only lists its nodes.
+bool is_needed_for_majority(const JsonMap& cluster) {
+  if (cluster.contains("needed_for_majority")) return flag_of(cluster, "needed_for_majority");
+  const std::size_t running = list_of(cluster, "running_nodes").size();
+  const std::size_t all = running + list_of(cluster, "missing_nodes").size();
+  return all > 2 && running <= all / 2 + 1;
+}
+
 std::string memory_lines(const JsonMap& status, std::string_view unit) {
   const JsonMap& memory = map_of(status, "memory");
   const std::int64_t total = std::max<std::int64_t>(1, integer_of(memory, "rss").value_or(0));
@@ -118,7 +126,7 @@ int CommandRun::await_spare_majority() {
     if (!answer) return print_error(answer.error());
     if (!*answer) return print_error(answer->error());
     const JsonMap* cluster = (*answer)->if_object();
-    if (cluster != nullptr && !flag_of(*cluster, "needed_for_majority"))
+    if (cluster != nullptr && !is_needed_for_majority(*cluster))
       return await_check("check_if_node_is_quorum_critical", "quorum_critical",
                          "no quorum + 1 online replicas came online for at least some quorum queues or streams");
     client_.pause_ms(kLogPollInterval_ms);
