@@ -1,4 +1,5 @@
 #include "tests/broker/catalog/world.hpp"
+#include "tests/broker/catalog/peer_states.hpp"
 
 namespace warren::broker {
 namespace {
@@ -203,14 +204,14 @@ TEST_CASE("the set of unreachable nodes is not part of the replicated catalog") 
   cluster.mark_up(kTwo, 1);
   Catalog& catalog = const_cast<Catalog&>(cluster.catalog());
   const CatalogVersion before = catalog.version();
-  catalog.set_unreachable({kTwo});
+  catalog.set_peers(testing::unresponsive({kTwo}));
   CHECK(catalog.node_running(kTwo));
   CHECK_FALSE(catalog.node_reachable(kTwo));
   CHECK(catalog.node_reachable(kOne));
   CHECK(catalog.version() != before);
   CHECK(catalog.revision() == before.revision);
   catalog.reset();
-  CHECK(catalog.unreachable() == std::vector{kTwo});
+  CHECK(catalog.peer(kTwo).is_missing());
 }
 
 TEST_CASE("a restarted node loses its transient queues even without a NodeDown") {

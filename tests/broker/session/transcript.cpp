@@ -11,6 +11,7 @@
 #include "amqp/codec.hpp"
 #include "amqp/frame_writer.hpp"
 #include "broker/catalog/codec/catalog_snapshot.hpp"
+#include "tests/broker/catalog/peer_states.hpp"
 #include "tests/broker/queue/queue_fixture.hpp"
 #include "tests/broker/session/message_text.hpp"
 #include "tests/broker/session/method_reader.hpp"
@@ -211,11 +212,11 @@ bool Transcript::on_node(std::string_view rest) {
   if (rest == "lost") return session_.on_peer_change(NodeLoss{node}, fixture_.context), true;
   if (rest == "silent") return apply(NodeDown{node, 1, false, true}), true;
   if (rest == "given up") {
-    fixture_.catalog.set_given_up({node});
+    fixture_.catalog.set_peers(broker::testing::failed({node}));
     return session_.on_peer_change(NodeLoss{node, false}, fixture_.context), true;
   }
   if (rest == "returns") {
-    fixture_.catalog.set_given_up({});
+    fixture_.catalog.set_peers({});
     apply(NodeUp{node, 1, "", 0});
     return session_.on_peer_change(NodeResolved{{node, false}}, fixture_.context), true;
   }

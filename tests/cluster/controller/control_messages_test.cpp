@@ -62,10 +62,11 @@ TEST_CASE("the encoding of a heartbeat only gains fields") {
   ControlMessage first_version;
   REQUIRE(decode(std::string("\x02\x01\0\0\0\x04\0\0\0\x03\x02\0\0\0\0", 15), first_version));
   CHECK(encode(first_version) == encode(Heartbeat{{NodeId(3)}}));
-  CHECK(encode(first_version) == std::string("\x02\x01\0\0\0\x04\0\0\0\x03\x02\0\0\0\x19\x07\0\0\0\0\x09\0\0\0\0"
+  CHECK(encode(first_version) == std::string("\x02\x01\0\0\0\x04\0\0\0\x03\x02\0\0\0\x28\x07\0\0\0\0\x09\0\0\0\0"
                                              "\x0c\0\0\0\x05\x03\0\0\0\0\x0d\0\0\0\0"
+                                             "\x0f\0\0\0\x0a\x03\0\0\0\0\x04\0\0\0\0"
                                              "\x05\0\0\0\x0a\x01\0\0\0\0\x02\0\0\0\0",
-                                             55));
+                                             70));
 }
 
 TEST_CASE("a heartbeat carries the sender's alarms and listeners") {

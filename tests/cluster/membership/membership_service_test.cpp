@@ -158,15 +158,15 @@ TEST_CASE("a node may leave after five seconds though the other ones have no maj
   CHECK(fixture.take_reply<LeaveResponse>(5000).error == "");
 }
 
-TEST_CASE("a node below the committed feature level cannot join, and one of version 0.4 is told how to upgrade") {
+TEST_CASE("a node below the committed feature level cannot join, and one that is too old is told how to upgrade") {
   ServiceFixture fixture;
   JoinRequest request{.name = "n2", .host = "h", .feature_level = kFirstFeatureLevel};
   CHECK(fixture.send_request<JoinResponse>(request).error == unsupported_peer_text("n2"));
   (void)fixture.cluster.node(1).catalog->apply(
-      broker::NodeUp{NodeId(1), fixture.cluster.node(1).identity.incarnation, "moved", 1, {}, 3});
-  request.feature_level = 2;
-  CHECK(fixture.send_request<JoinResponse>(request).error.starts_with("node 'n2' has feature level 2"));
+      broker::NodeUp{NodeId(1), fixture.cluster.node(1).identity.incarnation, "moved", 1, {}, 4});
   request.feature_level = 3;
+  CHECK(fixture.send_request<JoinResponse>(request).error.starts_with("node 'n2' has feature level 3"));
+  request.feature_level = 4;
   CHECK(fixture.send_request<JoinResponse>(request).error == "");
 }
 

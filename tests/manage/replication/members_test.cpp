@@ -3,6 +3,7 @@
 #include "manage/replication/member_rows.hpp"
 #include "manage/replication/member_rules.hpp"
 #include "manage/replication/member_state.hpp"
+#include "tests/broker/catalog/peer_states.hpp"
 #include "tests/manage/core/ask.hpp"
 
 namespace warren::manage::testing::members_test {
@@ -84,12 +85,12 @@ TEST_CASE("a joining node that is in sync does not make a member spare") {
 TEST_CASE("a queue is in the minority when too few of its members are reachable") {
   MemberFixture fixture;
   const QueueListing listing{fixture.catalog, fixture.declare_quorum("q", 3), nullptr};
-  fixture.catalog.set_unreachable({NodeId(2)});
+  fixture.catalog.set_peers(broker::testing::unresponsive({NodeId(2)}));
   CHECK_FALSE(is_in_minority(listing));
   CHECK(fixture.rules_for(listing.definition).empty());
   CHECK(cells_text(queue_row(query_for(QueryKind::queues, {"copies_wanted", "copies_missing"}), listing)) ==
         R"({"copies_wanted":3,"copies_missing":1})");
-  fixture.catalog.set_unreachable({NodeId(2), NodeId(3)});
+  fixture.catalog.set_peers(broker::testing::unresponsive({NodeId(2), NodeId(3)}));
   CHECK(cells_text(queue_row(query_for(QueryKind::queues, {"state", "members", "online"}), listing)) ==
         R"({"state":"minority","members":["a@h","b@h","c@h"],"online":["a@h"]})");
   CHECK(fixture.rules_for(listing.definition) == "queue_without_majority");
@@ -98,7 +99,7 @@ TEST_CASE("a queue is in the minority when too few of its members are reachable"
 TEST_CASE("queues that wait for the same nodes are one problem") {
   MemberFixture fixture;
   for (const char* name : {"q1", "q2", "q3"}) fixture.declare_quorum(name, 3);
-  fixture.catalog.set_unreachable({NodeId(2), NodeId(3)});
+  fixture.catalog.set_peers(broker::testing::unresponsive({NodeId(2), NodeId(3)}));
   MemberOutages outages;
   for (const char* name : {"q1", "q2", "q3"}) outages.examine(fixture.catalog, fixture.queue(name));
   ProblemList problems;

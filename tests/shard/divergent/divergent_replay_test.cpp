@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "tests/broker/catalog/peer_states.hpp"
 #include "tests/shard/queues/mirrored_world.hpp"
 
 namespace warren::divergent_replay_test {
@@ -121,10 +122,10 @@ TEST_CASE_FIXTURE(ReplayFixture, "divergent messages that are not confirmed in t
 
 TEST_CASE_FIXTURE(ReplayFixture, "divergent messages wait for an owner that is away") {
   hold("q", 1);
-  catalog.set_unreachable({kPeerNode});
+  catalog.set_peers(broker::testing::unresponsive({kPeerNode}));
   CHECK(publish(3'600'000).empty());
   CHECK(held->obstacle == ReplayObstacle::owner_away);
-  catalog.set_unreachable({});
+  catalog.set_peers({});
   CHECK(publish(250) == Keys{"1"});
 }
 

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "tests/broker/catalog/peer_states.hpp"
 #include "tests/broker/queue/queue_fixture.hpp"
 #include "tests/broker/session/surroundings.hpp"
 
@@ -55,7 +56,7 @@ TEST_CASE_FIXTURE(PublisherFixture, "a publish ends once, by the first reply on 
 
 TEST_CASE_FIXTURE(PublisherFixture, "the outcome of publishes to an unreachable owner is unknown") {
   CHECK(text(publisher.take_unreachable(catalog)) == "");
-  catalog.set_given_up({kOwner});
+  catalog.set_peers(broker::testing::failed({kOwner}));
   CHECK(text(publisher.take_unreachable(catalog)) == "1?2?3?");
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "broker/queue/fifo/dead_messages.hpp"
+#include "tests/broker/catalog/peer_states.hpp"
 #include "tests/broker/queue/queue_fixture.hpp"
 #include "tests/broker/session/surroundings.hpp"
 
@@ -389,7 +390,7 @@ TEST_CASE("a node that is cut off keeps dead letters whose key the other side ma
     return world.sent();
   };
   CHECK(dead_letter() == "ack 1-1");
-  world.catalog.set_unreachable({kOther});
+  world.catalog.set_peers(broker::testing::unresponsive({kOther}));
   CHECK(dead_letter() == "keep 1-1");
   world.apply(broker::NodeDown{kOther, 1});
   CHECK(dead_letter() == "ack 1-1");

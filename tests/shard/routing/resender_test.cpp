@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/limits.hpp"
+#include "tests/broker/catalog/peer_states.hpp"
 #include "tests/broker/queue/queue_fixture.hpp"
 #include "tests/shard/queues/mirrored_world.hpp"
 
@@ -146,7 +147,7 @@ TEST_CASE("publishes are held while the owner is considered failed, and go to it
   ResenderFixture test;
   const Epoch first_epoch = test.queue().ref.epoch;
   test.publish(70);
-  test.world.catalog.set_given_up({kPeerNode});
+  test.world.catalog.set_peers(broker::testing::failed({kPeerNode}));
   test.resender.on_peer_lost(kPeerNode, 0);
   test.publish(0);
   CHECK_FALSE(test.destination.has_value());
@@ -159,7 +160,7 @@ TEST_CASE("publishes are held while the owner is considered failed, and go to it
 
 TEST_CASE("held publishes are nacked when their queue is deleted") {
   ResenderFixture test;
-  test.world.catalog.set_given_up({kPeerNode});
+  test.world.catalog.set_peers(broker::testing::failed({kPeerNode}));
   test.publish(70);
   test.resender.on_deleted(test.id);
   CHECK(test.take_answers() == "nack 70-70;");
@@ -169,7 +170,7 @@ TEST_CASE("held publishes are nacked when their queue is deleted") {
 TEST_CASE("publishes without confirms count as lost when the owner has been absent for the wait limit") {
   ResenderFixture test;
   for (const std::uint64_t sequence : {0, 70, 0}) test.publish(sequence);
-  test.world.catalog.set_given_up({kPeerNode});
+  test.world.catalog.set_peers(broker::testing::failed({kPeerNode}));
   test.resender.on_peer_lost(kPeerNode, 0);
   CHECK(test.take_answers() == "");
   test.world.catalog.set_peers(

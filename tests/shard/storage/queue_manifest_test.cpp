@@ -48,7 +48,7 @@ struct RamNode {
     command.queue.owner = owner;
     command.queue.declared_on = 3;
     command.queue.arguments.set("x-max-priority", amqp::Value(std::int32_t{4}));
-    command.queue.arguments.set("x-dead-letter-exchange", amqp::Value(std::string("secret exchange")));
+    command.queue.arguments.set("x-dead-letter-exchange", amqp::Value("exchange of " + name));
     apply(command);
     return catalog.find_queue(command.queue.vhost, name)->ref.id;
   }

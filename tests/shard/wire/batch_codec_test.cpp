@@ -51,7 +51,9 @@ TEST_CASE("a publish says that it belongs to a transaction") {
 
 TEST_CASE("a batch has these bytes in every version") {
   CHECK(encoded({}) == literal("\x00\x00\x00\x00\x00\x00\x00\x00"));
-  ShardBatch batch = batch_with(broker::Enqueue{sample_message("hi"), kSession, kChannel, 200});
+  broker::Enqueue enqueue{sample_message("hi"), kSession, kChannel, 200};
+  enqueue.route = broker::RouteBasis::current_on_peer();
+  ShardBatch batch = batch_with(std::move(enqueue));
   batch.from = 2;
   batch.catalog_revision = Revision(300);
   batch.publish_bytes = 66;

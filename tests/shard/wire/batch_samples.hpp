@@ -29,14 +29,14 @@ class BatchPrinter {
   void number(std::uint64_t number) { text_ += fmt::format(" {}", number); }
   void signed_number(std::int64_t number) { text_ += fmt::format(" {}", number); }
   void flag(bool value) { text_ += value ? " yes" : " no"; }
-  void flags(bool first, bool second) {
-    flag(first);
-    if (second) flag(second);
-  }
   void status(broker::RequestStatus value) { flag(value != broker::RequestStatus::processed); }
   void number_or_none(const std::optional<std::uint64_t>& value) {
     flag(value.has_value());
     if (value) number(*value);
+  }
+  void flag_and_route(bool value, broker::RouteBasis route) {
+    flag(value);
+    flag(route.is_known());
   }
   void flag_and_counter(bool value, broker::CounterKind kind, std::uint64_t counter) {
     flag(value);

@@ -155,6 +155,7 @@ void World::step(Member& member, ShardIndex index, shard::ShardInput input) {
   losses_.observe(member, index, catalog.version() != version);
   if (quorum_) quorum_->observe(member, index, effects_);
   if (delays_) delays_->observe(member);
+  if (retries_) retries_->observe(member);
   if (swarm_) swarm_->observe(member, index, effects_);
   apply_effects(member, index, effects_);
   has_controller ? checks_.observe(member) : checks_.observe_copy(member, index);

@@ -56,6 +56,8 @@ TEST_CASE("a node is spare if the cluster and its queues have a majority without
   CHECK(run_line(node, "await_online_quorum_plus_one").code == 0);
   node.respond = [](const OperationRequest&) { return cluster(2, 1); };
   CHECK(run_line(node, "await_online_quorum_plus_one -t 1").code == 69);
+  node.respond = [](const OperationRequest&) { return AdminResult(JsonValue(JsonMap{{"needed_for_majority", true}})); };
+  CHECK(run_line(node, "await_online_quorum_plus_one -t 1").code == 69);
 }
 
 TEST_CASE("a report has the status and the listings of all virtual hosts") {

@@ -4,12 +4,14 @@
 
 #include <algorithm>
 
+#include "tests/broker/catalog/peer_states.hpp"
 #include "tests/cluster/controller/test_cluster.hpp"
 
 namespace warren::liveness_test {
 
 using namespace warren::cluster;
 using namespace warren::cluster::testing;
+using broker::testing::failed_nodes;
 using Kinds = broker::NodeKind;
 
 namespace {
@@ -99,7 +101,7 @@ TEST_CASE("a silent node is given up at the wait limit, and until it is back") {
   ControllerCluster cluster;
   cluster.settings.wait_limit_ms = 5000;
   cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
-  const auto given_up = [&] { return cluster.node(1).controller->peer_states(cluster.now).given_up; };
+  const auto given_up = [&] { return failed_nodes(cluster.node(1).controller->peer_states(cluster.now)); };
   cluster.node(3).disconnected = true;
   cluster.advance(5000);
   CHECK(given_up().empty());
@@ -119,7 +121,7 @@ TEST_CASE("being marked as up does not restart the wait for a node that stays si
   cluster.advance(4000);
   observer.on_node_up(NodeId(3), cluster.now);
   cluster.advance(2000);
-  CHECK(observer.peer_states(cluster.now).given_up == std::vector{NodeId(3)});
+  CHECK(failed_nodes(observer.peer_states(cluster.now)) == std::vector{NodeId(3)});
 }
 
 TEST_CASE("a node that has ended is not given up while the majority for its failover is only silent") {
@@ -129,10 +131,10 @@ TEST_CASE("a node that has ended is not given up while the majority for its fail
   cluster.node(2).disconnected = cluster.node(3).disconnected = true;
   observer.on_port_refused(NodeId(3), cluster.node(3).identity.incarnation, cluster.now);
   cluster.advance(5000);
-  CHECK(observer.peer_states(cluster.now).given_up.empty());
+  CHECK(failed_nodes(observer.peer_states(cluster.now)).empty());
   observer.on_port_refused(NodeId(2), cluster.node(2).identity.incarnation, cluster.now);
   cluster.advance(2500);
-  CHECK(observer.peer_states(cluster.now).given_up == std::vector{NodeId(2), NodeId(3)});
+  CHECK(failed_nodes(observer.peer_states(cluster.now)) == std::vector{NodeId(2), NodeId(3)});
 }
 
 TEST_CASE("a shorter silence has no effect") {

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include "tests/broker/catalog/peer_states.hpp"
+
 namespace warren::outages_test {
 
 using namespace warren::cluster;
@@ -9,6 +11,7 @@ using namespace warren::cluster;
 namespace {
 
 constexpr NodeId kNode{1};
+constexpr NodeId kPeer{2};
 
 struct OutagesFixture {
   OutagesFixture() {
@@ -24,12 +27,11 @@ struct OutagesFixture {
 }  // namespace
 
 TEST_CASE("the time for which one of two nodes has awaited its peer counts towards the end of that process") {
-  constexpr NodeId kPeer{2};
   OutagesFixture world;
   (void)world.catalog.apply(broker::NodeUp{kNode, 5, "h", 1});
   (void)world.catalog.apply(broker::AddNode{"n2", broker::NodeKind::disc, "h", 2});
   (void)world.catalog.apply(broker::NodeUp{kPeer, 6, "h", 2});
-  world.catalog.set_unreachable({kPeer});
+  world.catalog.set_peers(broker::testing::unresponsive({kPeer}));
   CHECK(world.outages.ended_nodes(world.catalog, kPeer, 1000).empty());
   (void)world.catalog.apply(broker::NodeDown{kPeer, 6, false, true});
   CHECK(world.outages.ended_nodes(world.catalog, kPeer, 55'000).empty());

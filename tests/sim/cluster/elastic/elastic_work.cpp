@@ -86,7 +86,7 @@ bool ElasticWork::operate(Member& at) {
   } else if (choice == 4) {
     world_.sim_.log("{} is asked to cancel the rebalance", at.identity.name);
     propose(at, broker::EndRebalance{});
-  } else if (choice == 5 && other.member) {
+  } else if (choice == 5 && other.member && !is_last_known_peer(other)) {
     decommission(at, other);
   } else if (choice == 6 && other.member) {
     world_.sim_.log("{} is asked to keep {}", at.identity.name, other.identity.name);
@@ -106,6 +106,24 @@ bool ElasticWork::operate(Member& at) {
     return false;
   }
   return true;
+}
+
+// Real nodes connect by name, but simulated ones by id. A member that has missed the replacement of all its peers would
+// reach nobody.
+bool ElasticWork::is_last_known_peer(const Member& node) const {
+  return std::ranges::any_of(world_.members_, [&](const auto& member) {
+    if (!member->member || member.get() == &node) return false;
+    std::size_t known = 0;
+    std::size_t unknown = 0;
+    for (const auto& third : world_.members_) {
+      if (!third->member || third == member || third.get() == &node) continue;
+      if (!world_.knows(*member, *third))
+        ++unknown;
+      else if (!decommissioned_.contains(third->identity.self))
+        ++known;
+    }
+    return known == 0 && unknown != 0;
+  });
 }
 
 void ElasticWork::decommission(Member& at, const Member& node) {

@@ -27,6 +27,7 @@ class ElasticWork {
   void choose_zones();
   // One action of an operator. Returns false if it leaves the turn to the other mix.
   bool operate(Member& at);
+  bool is_last_known_peer(const Member& node) const;
   void decommission(Member& at, const Member& node);
   // Periodic: shuts down the nodes that the cluster has removed.
   void shut_down_removed();

@@ -100,6 +100,18 @@ RetryLedger::Promises RetryWork::choose_window(amqp::Table& arguments, bool is_c
   return {.remembers_confirmed = true, .is_exactly_once = !is_consumed};
 }
 
+// A node that begins a generation forgets the keys of the messages that other nodes may lack.
+void RetryWork::observe(const Member& member) {
+  const broker::Catalog& catalog = member.shard->catalog();
+  const broker::VhostDefinition* vhost = catalog.find_vhost("/");
+  if (vhost == nullptr || catalog.counters().generations.ids.empty()) return;
+  for (Flow& flow : flows_) {
+    const broker::QueueDefinition* queue = catalog.find_queue(vhost->id, flow.ledger.queue());
+    if (queue != nullptr && queue->history->contested)
+      flow.ledger.promises().remembers_confirmed = flow.ledger.promises().is_exactly_once = false;
+  }
+}
+
 void RetryWork::crash(Member& member) {
   const CrashKind kind = has_power_losses_ ? world_.random_kind_of_crash() : CrashKind::process;
   world_.crash(member, kind, world_.random(kRetryFaultMax));

@@ -17,6 +17,8 @@ class RetryWork : private Script {
 
   // The whole run, with its checks.
   void run();
+  // Call after every step of a node.
+  void observe(const Member& member);
 
  private:
   // A queue and its two clients.
