@@ -187,14 +187,15 @@ def test_divergent_messages_survive_restarts(cluster):
     check_all_messages((a, b), (AT_A, AT_B), (b,))
 
 
-def test_divergent_messages_are_given_up_with_their_queue(cluster):
-    """The remedy of doctor for divergent messages that nobody needs announces their loss, and ends their wait."""
+def test_deleting_a_full_queue_makes_room_for_divergent_messages(cluster):
+    """The remedy of doctor for divergent messages that a full queue rejects announces the loss of the queue's present
+    contents, and ends their wait."""
     a, b = declared(namespaced_nodes(cluster, "ab", SHORT_WAIT), max_length=len(AT_A), overflow="reject-publish")
     with cut((a, b)):
         publish_on_each_side(([a], [b]), (AT_A, AT_B))
     cluster.await_running(a, b)
     follow(a, "divergent_messages", 1, loses=True)
-    wait_for(lambda: f"{len(AT_B)} dropped" in b.log(), what="the loss is logged")
+    assert drained(a) == AT_B, "the messages"
 
 
 @pytest.mark.checklist("mirroring", 6)

@@ -33,7 +33,7 @@ def test_idle_node_loses_and_its_cleanup_is_undone(cluster, kind):
         wait_for(lambda: "m slow" not in idle.queues(), what="the queue expires on the idle node")
     consumer.expect_bodies(BEFORE[0])
     assert bodies_of(idle, "m slow", len(BEFORE + DURING) - 1) == BEFORE[1:] + DURING, "the backlog"
-    consumer.expect_silence()
+    assert busy.channel().call("queue.declare", queue="m slow", passive=True).consumer_count == 1, "the consumers"
 
 
 @pytest.mark.parametrize("idle_restarts", [False, True])
