@@ -132,7 +132,10 @@ void Raft::on(Tick&) {
     }
   } else if (now_ >= election_at_) {
     reset_election_timer();
-    if (can_campaign() && !holds_elections_) start_pre_vote();
+    if (!can_campaign())
+      set_role(Role::follower, {});  // or it would believe in a silent leader for ever
+    else if (!holds_elections_)
+      start_pre_vote();
   }
 }
 
