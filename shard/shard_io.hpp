@@ -177,8 +177,9 @@ struct RpcReceived {
 // Changes the catalog. The shard responds with an AdminReply.
 struct AdminProposal {
   cluster::AdminRequestId request = 0;
-  std::string user;
+  std::string user;  // empty also for an operator on the node's host
   broker::Command command;
+  bool is_by_user = true;  // false for the broker's own changes, which do not decide a split brain
 };
 
 // Starts or stops serving clients. The shard sets ShardEffects::serving once every shard and node knows of the change.

@@ -64,6 +64,8 @@ class ReplicatedCatalog {
     bool is_by_operator = false;              // queues with members do not wait for a majority of the nodes
     bool makes_disc_node = true;              // a founder that is a ram node stores the definitions from now on
     bool is_from_backup = false;              // see GenerationStart
+    std::uint64_t doubtful_revisions = 0;     // likewise
+    std::uint64_t doubtful_queues = 0;        // likewise
   };
   // Starts a new generation after a forced recovery: this node continues with a log of its own, and other nodes may do
   // the same. From now on this node assigns epochs and queue ids that no other generation assigns, because messages on

@@ -399,6 +399,13 @@ struct GenerationStart {
   std::uint64_t epoch_offset = 0;
   Revision revision = {};       // the last one of the former generation
   bool is_from_backup = false;  // the founder's replicas may be older than its catalog says
+  // The founder also applied entries that it did not know to be committed, and other nodes may have committed different
+  // ones in their place. These many revisions and queue ids before the start are therefore not known to be shared.
+  std::uint64_t doubtful_revisions = 0;
+  std::uint64_t doubtful_queues = 0;
+
+  Revision shared_revision() const { return Revision(revision.value - doubtful_revisions); }
+  QueueId shared_queue() const { return QueueId(queue.value - doubtful_queues); }
   friend bool operator==(const GenerationStart&, const GenerationStart&) = default;
 
   template <class Self, class Visitor>
@@ -408,6 +415,8 @@ struct GenerationStart {
     visit.number(3, self.epoch_offset);
     visit.number(4, self.revision.value);
     visit.flag(5, self.is_from_backup);
+    visit.number(6, self.doubtful_revisions);
+    visit.number(7, self.doubtful_queues);
   }
 };
 

@@ -58,8 +58,9 @@ bool Controller::may_skip_log(const broker::Command& command) const {
          is_transient(command, parts_.catalog) && !check_limits(parts_.definition_limits, command, parts_.catalog);
 }
 
-void Controller::on_admin_request(AdminRequestId number, std::string user, broker::Command command, Instant now) {
-  dispatcher_.step(parts_.proposals, AdminRequest{number, std::move(user), std::move(command)}, now);
+void Controller::on_admin_request(AdminRequestId number, std::string user, broker::Command command, Instant now,
+                                  bool is_by_user) {
+  dispatcher_.step(parts_.proposals, AdminRequest{number, std::move(user), std::move(command), is_by_user}, now);
 }
 
 void Controller::set_serving(bool on, Instant now) { dispatcher_.step(parts_.announcements, ServeClients{on}, now); }

@@ -26,7 +26,8 @@ class Controller {
   // ---- inputs ----
 
   void propose(broker::CatalogProposal proposal, Instant now);
-  void on_admin_request(AdminRequestId number, std::string user, broker::Command command, Instant now);
+  void on_admin_request(AdminRequestId number, std::string user, broker::Command command, Instant now,
+                        bool is_by_user = true);
   void propose(RegistryRequest request, Instant now) { dispatcher_.step(parts_.proposals, std::move(request), now); }
   // A message from another node; every message counts as a sign of life.
   void on_control(NodeId from, std::string_view bytes, Instant now) { dispatcher_.on_control(from, bytes, now); }

@@ -42,6 +42,7 @@ struct AdminRequest {
   AdminRequestId id = 0;
   std::string user;
   broker::Command command;
+  bool is_by_user = true;  // see LogGeneration::is_used
 };
 // A batch of service registry changes to replicate. The batch is opaque to the controller.
 struct RegistryRequest {

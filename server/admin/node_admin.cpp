@@ -143,7 +143,7 @@ void NodeAdmin::propose(std::uint64_t request, broker::Command command) {
   std::string user(has_user ? held->second.user->name() : std::string_view());
   if (const std::string warning = manage::warning_about(command); !warning.empty())
     log({"admin: " + warning, LogLevel::warning});
-  threads_.front()->run_input(shard::AdminProposal{request, std::move(user), std::move(command)});
+  threads_.front()->run_input(shard::AdminProposal{request, std::move(user), std::move(command), has_user});
 }
 
 void NodeAdmin::on_replies(std::vector<cluster::AdminReply>& replies) {

@@ -154,6 +154,10 @@ void ControlPlane::start_generation() {
   cluster::Controller& controller = host_.controller();
   const cluster::NodeIdentity& identity = shard_.settings.identity;
   const bool gives_up_members = controller.is_recovery_by_operator() && !are_majorities_present(controller.view());
+  // The other node of a pair cannot have committed anything without this one.
+  const ControllerHost::CommittedCounters shared =
+      controller.view().partner() ? ControllerHost::CommittedCounters{catalog().revision(), catalog().counters().queue}
+                                  : host_.committed_counters();
   const AppliedCommand applied =
       shard_.replica.start_generation({.founder = identity.self,
                                        .id = Rng(shard_.rng.next() ^ identity.incarnation).next(),
@@ -161,7 +165,9 @@ void ControlPlane::start_generation() {
                                        .excluded_nodes = controller.excluded_nodes(),
                                        .is_by_operator = gives_up_members,
                                        .makes_disc_node = controller.is_recovery_by_operator(),
-                                       .is_from_backup = identity.is_restored && !controller.view().has_registered()});
+                                       .is_from_backup = identity.is_restored && !controller.view().has_registered(),
+                                       .doubtful_revisions = catalog().revision().value - shared.revision.value,
+                                       .doubtful_queues = catalog().counters().queue.value - shared.queue.value});
   host_.replies().on_applied(kControllerShard, catalog().revision());
   host_.on_generation_started();
   record_committed(*applied.changes);

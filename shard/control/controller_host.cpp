@@ -140,7 +140,9 @@ void ControllerHost::persist_generation(const cluster::LogGeneration& generation
 // already keeps the baseline from when it parted from the others.
 void ControllerHost::record_baseline() {
   const bool is_recovering = controller_->wants_forced_recovery();
-  if (std::exchange(has_baseline_, is_recovering) || !is_recovering || controller_->is_only_member()) return;
+  if (std::exchange(has_baseline_, is_recovering) || !is_recovering) return;
+  committed_counters_ = {catalog_.revision(), catalog_.counters().queue};
+  if (controller_->is_only_member()) return;
   const broker::DefinitionWrite record = split_report_.take_baseline();
   if (settings_.storage.enabled && keeps_definitions()) wal_tracker_.write_definition(record);
 }
@@ -391,7 +393,8 @@ void ControllerHost::write_all_definitions(const broker::CatalogImage& image, co
 
 void ControllerHost::store_divergent(const broker::CatalogImage& next) {
   for (DivergentQueue& queue :
-       find_divergent_queues(catalog_, next, settings_.identity.self, wal_tracker_.highest_epoch())) {
+       find_divergent_queues(catalog_, next, settings_.identity.self, wal_tracker_.highest_epoch(),
+                             controller_->view().has_registered())) {
     if (settings_.storage.enabled && queue.definition.survives_restart()) {
       wal_tracker_.write_definition(divergent_queue_write(queue));
       unreplayed_.insert(queue.key);

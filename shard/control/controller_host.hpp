@@ -62,12 +62,20 @@ class ControllerHost {
   }
   void on(const RpcReceived& request, Instant now);
   void on(AdminProposal& input, Instant now) {
-    controller_->on_admin_request(input.request, std::move(input.user), std::move(input.command), now);
+    controller_->on_admin_request(input.request, std::move(input.user), std::move(input.command), now,
+                                  input.is_by_user);
   }
   void on(const SetServing& input, Instant now) { controller_->set_serving(input.on, now); }
   void on(const SetListeners& input, Instant) { controller_->set_listeners(input.listeners); }
   void on(const ForceRecovery&, Instant now) { controller_->force_recovery(now); }
   void on(const TakeSnapshot&, Instant);
+
+  struct CommittedCounters {
+    Revision revision = {};
+    QueueId queue = {};
+  };
+  // The catalog's counters before the last forced recovery applied the rest of the log.
+  CommittedCounters committed_counters() const { return committed_counters_; }
 
   // Requires: all committed items are applied.
   void tick(Instant now);
@@ -210,6 +218,7 @@ class ControllerHost {
   // The log entry after which there are changes that are in neither the log nor a snapshot; 0: none.
   raft::Index unlogged_after_ = 0;
   bool has_baseline_ = false;  // of the forced recovery that is in progress
+  CommittedCounters committed_counters_;
   bool has_become_disc_node_ = false;
   bool catalog_ready_ = false;
   bool applies_transient_ = false;  // the last applied command changes nothing that survives a restart

@@ -44,7 +44,7 @@ struct Divergence {
   std::vector<broker::GenerationStart> other = {};
 
   // Whether the other log had missed entries of the common generation when it left it, as after force_boot.
-  bool was_other_behind() const { return !other.empty() && common_revision > other.back().revision; }
+  bool was_other_behind() const { return !other.empty() && common_revision > other.back().shared_revision(); }
   bool is_other_from_backup() const {
     return std::ranges::count(other, true, &broker::GenerationStart::is_from_backup) != 0;
   }
@@ -73,14 +73,16 @@ Divergence compare_generations(const broker::CatalogCounters& former, Epoch last
     const bool is_own = found.own.size() < own_count;
     (is_own ? found.own : found.shared).push_back({start->epoch, last, offset});
     if (is_own) {
-      found.last_shared_queue = start->queue;
+      found.last_shared_queue = start->shared_queue();
       found.common_revision = start->revision;
     }
     last = start->epoch;
     offset = start->epoch_offset;
   }
-  found.shared.push_back({{}, last, offset});
-  if (!found.other.empty()) found.last_shared_queue = std::min(found.last_shared_queue, found.other.back().queue);
+  // Every queue begins in epoch 1, even if it was declared in a later generation.
+  found.shared.push_back({{}, std::max(last, Epoch(1)), offset});
+  if (!found.other.empty())
+    found.last_shared_queue = std::min(found.last_shared_queue, found.other.back().shared_queue());
   return found;
 }
 
@@ -99,7 +101,7 @@ bool is_whole_replica_divergent(const Divergence& found, const broker::QueueDefi
                                 const broker::QueueDefinition* there, const broker::Catalog& winner, NodeId self) {
   if (queue.ref.id > found.last_shared_queue) return true;
   if (there == nullptr && !found.own.empty()) return true;
-  if (found.was_other_behind() && queue.history->changed_revision > found.other.back().revision) return true;
+  if (found.was_other_behind() && queue.history->changed_revision > found.other.back().shared_revision()) return true;
   if (found.is_other_from_backup()) return there == nullptr || queue.mirrors_version != 0;
   // A majority confirms for a queue with members, so only its owner is sure to have every message. force_boot may have
   // made any member the only one.
@@ -144,7 +146,7 @@ std::optional<DiscardedChanges> find_discarded_changes(const broker::CatalogCoun
 }
 
 std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former, const broker::CatalogImage& next,
-                                                  NodeId self, Epoch stored_epoch) {
+                                                  NodeId self, Epoch stored_epoch, bool is_current) {
   const broker::CatalogCounters& counters = former.counters();
   std::vector<DivergentQueue> queues;
   if (counters.generations.ids == next.generations().ids) return queues;
@@ -178,7 +180,8 @@ std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former,
       std::erase_if(queue.epochs, [&](const EpochSpan& span) { return span.after >= highest; });
       if (!queue.is_new && queue.epochs.empty()) return;
       const NodeId owner = definition.owner;
-      if (!former.node_reachable(owner) || !is_in_both(owner, former, winner) || is_founder(owner, found, winner))
+      if (!is_current || !former.node_reachable(owner) || !is_in_both(owner, former, winner) ||
+          is_founder(owner, found, winner))
         queue.definition.owner = self;
       queue.key = key_of(queue);
       queues.push_back(std::move(queue));

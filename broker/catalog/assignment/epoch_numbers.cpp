@@ -45,7 +45,9 @@ CatalogChanges ReplicatedCatalog::start_generation(const NewGeneration& generati
                                 .queue = counters_.queue,
                                 .epoch_offset = counters_.epoch_offset,
                                 .revision = counters_.revision,
-                                .is_from_backup = generation.is_from_backup});
+                                .is_from_backup = generation.is_from_backup,
+                                .doubtful_revisions = generation.doubtful_revisions,
+                                .doubtful_queues = generation.doubtful_queues});
   generations.suspends_members = true;
   if (generations.ids.size() > kGenerationsMax) generations.ids.erase(generations.ids.begin());
   if (generations.starts.size() > kGenerationsMax) generations.starts.erase(generations.starts.begin());

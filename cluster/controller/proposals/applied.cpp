@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/controller/disc_rule.hpp"
 #include "cluster/controller/members/freshness.hpp"
 #include "cluster/controller/proposals/proposals.hpp"
 
@@ -48,7 +49,7 @@ void Proposals::step(CommandApplied input, const ClusterView& view, Instant now,
     own->applied_at = now;
     last_applied_at_ = now;
     own->changed = input.changed;
-    effects.is_used = own->changed && own->is_operators_definition();
+    effects.is_used = own->changed && own->is_by_user && own->type == kDefinitions;
     own->error = std::move(input.error);
     find_next_part(*own, view);
   }

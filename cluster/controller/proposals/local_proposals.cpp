@@ -13,12 +13,6 @@ std::string LocalProposal::user() const {
   return decode(log_command, logged) ? logged.user : std::string();
 }
 
-bool LocalProposal::is_operators_definition() const {
-  LogCommand logged;
-  return admin_request != 0 && type == kDefinitions && decode(log_command, logged) &&
-         (!logged.user.empty() || !logged.registry_batch.empty());
-}
-
 bool LocalProposal::removes_node() const {
   LogCommand logged;
   broker::Command command;

@@ -44,6 +44,7 @@ struct LocalProposal {
   SessionRef session;  // the session that waits for a ProposalReply; for a deletion, the queue's shard
   broker::ChannelRef channel;
   AdminRequestId admin_request = 0;
+  bool is_by_user = false;  // a user has requested it, other than through AMQP
   std::optional<PendingDeletion> deletion;
   // For a command that may be applied in several parts: the command itself until it is applied, and then the next part,
   // if there is one.
@@ -69,8 +70,6 @@ struct LocalProposal {
   bool has_client() const { return session.id || (deletion && deletion->kind != PendingDeletion::Kind::automatic); }
   // The user who requested it; empty: the broker.
   std::string user() const;
-  // Whether a user changes a definition with it, other than through AMQP.
-  bool is_operators_definition() const;
   // Whether this is an operator's RemoveNode. Such a request is based on the cluster's current state, so it fails at
   // once instead of waiting for a lost quorum to return.
   bool removes_node() const;

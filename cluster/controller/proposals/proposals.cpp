@@ -191,7 +191,9 @@ void Proposals::step(AdminRequest request, const ClusterView& view, Instant now,
   // While this node does not serve clients, an operator removes nodes that it may still list as running.
   if (remove != nullptr && view.is_serving && view.catalog.node_running(remove->node))
     return pending_removals_.add({request.id, std::move(request.user), remove->node, remove->incarnation}, now);
-  add(type, std::move(request.user), request.command, view, now).admin_request = request.id;
+  LocalProposal& proposal = add(type, std::move(request.user), request.command, view, now);
+  proposal.admin_request = request.id;
+  proposal.is_by_user = request.is_by_user;
   send(view, now, effects);
 }
 
@@ -203,6 +205,7 @@ void Proposals::step(RegistryRequest request, const ClusterView& view, Instant n
   proposal.seq = pending_.last_seq() + 1;
   proposal.created_at = now;
   proposal.admin_request = request.id;
+  proposal.is_by_user = true;
   proposal.log_command = encode(LogCommand{view.identity.self,
                                            view.identity.incarnation,
                                            proposal.seq,

@@ -116,8 +116,21 @@ TEST_CASE_FIXTURE(ForkFixture, "a majority that loses knows what it has accepted
   }
 }
 
-TEST_CASE_FIXTURE(ForkFixture,
-                  "the whole replica is divergent if the winner has missed a change of its owner") {
+TEST_CASE_FIXTURE(ForkFixture, "entries that the winner applied without a commit do not count as shared") {
+  const QueueId own = declare_queue("later");
+  broker::DeclareQueue other;
+  other.queue = *catalog.queue(own);
+  other.queue.owner = kPeerNode;
+  REQUIRE(peer.apply(other).ok());
+  REQUIRE(peer.queue(own) != nullptr);
+  peer.start_generation({.founder = kPeerNode, .id = 88, .doubtful_revisions = 1, .doubtful_queues = 1});
+  const std::vector<DivergentQueue> found = follow_peer();
+  REQUIRE(found.size() == 1);
+  CHECK(found[0].definition.name == "later");
+  CHECK(found[0].is_new);
+}
+
+TEST_CASE_FIXTURE(ForkFixture, "the whole replica is divergent if the winner has missed a change of its owner") {
   const Position shared = next_in(catalog);
   for (const NodeId to : {kPeerNode, kLocalNode})
     apply(broker::TransferOwner{queue, catalog.queue(queue)->ref.epoch, to});
