@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "base/check.hpp"
+#include "broker/catalog/assignment/epoch_numbers.hpp"
 
 namespace warren::mirror {
 
@@ -78,7 +79,11 @@ void MirrorHost::on_replication(NodeId from, const ReplicationMessage& message, 
   // yet gets no answer either.
   if (hosted->mirror.ref().epoch != message.queue.epoch) return;
   hosted->owner = from;
-  const bool was_damaged = hosted->mirror.copy().trust == broker::Trust::damaged;
+  // A replica from a discarded generation is not trusted either, but says nothing about the disk.
+  const broker::CopyState before = hosted->mirror.copy();
+  const bool is_of_other_generation =
+      before.stamp.epoch && broker::offset_of(before.stamp.epoch) != catalog_.counters().epoch_offset;
+  const bool was_damaged = before.trust == broker::Trust::damaged && !is_of_other_generation;
   std::vector<ReplicationMessage> replies;
   MirrorEffects out{.wal = effects.wal,
                     .next_write = effects.next_write,

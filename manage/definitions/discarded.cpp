@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "base/hash.hpp"
+#include "broker/catalog/checks.hpp"
+#include "broker/queue/arguments.hpp"
 #include "manage/definitions/export.hpp"
 
 namespace warren::manage {
@@ -54,7 +56,7 @@ void for_each_row(const Catalog& catalog, const registry::RegistryStore* store, 
     bool wants(const broker::QueueDefinition&) override { return false; }
     bool wants(const broker::ExchangeDefinition&) override { return false; }
     bool wants(const broker::Binding&) override { return false; }
-    bool wants(std::string_view list, const JsonMap& row) override {
+    bool wants(std::string_view list, JsonMap& row) override {
       visit(list, row);
       return false;
     }
@@ -93,6 +95,17 @@ class Counterparts {
                                 binding.definition.arguments}) != nullptr;
   }
 
+  // Whether the other side has an object of this name, but with other properties.
+  bool differs(const broker::QueueDefinition& queue) const {
+    const broker::QueueDefinition* there = other_.find_queue(vhost_there(queue.vhost), queue.name);
+    return there != nullptr && there->ref.id != queue.ref.id && queue.survives_restart() &&
+           broker::check_equivalence(*there, queue, {}, false);
+  }
+  bool differs(const broker::ExchangeDefinition& exchange) const {
+    const broker::Exchange* there = other_.find_exchange(vhost_there(exchange.vhost), exchange.name);
+    return there != nullptr && broker::check_exchange_equivalence(there->definition, exchange, {});
+  }
+
   static const std::string& destination_of(const broker::Binding& binding) {
     return binding.queue != nullptr ? binding.queue->definition.name : binding.exchange->definition.name;
   }
@@ -122,10 +135,14 @@ class OnlyOnLoser final : public ExportFilter {
 
   bool has_found_any() const { return has_found_any_; }
 
-  bool wants(const broker::QueueDefinition& queue) override { return note(!counterparts_.exists(queue)); }
-  bool wants(const broker::ExchangeDefinition& exchange) override { return note(!counterparts_.exists(exchange)); }
+  bool wants(const broker::QueueDefinition& queue) override {
+    return note(!counterparts_.exists(queue) || counterparts_.differs(queue));
+  }
+  bool wants(const broker::ExchangeDefinition& exchange) override {
+    return note(!counterparts_.exists(exchange) || counterparts_.differs(exchange));
+  }
   bool wants(const broker::Binding& binding) override { return note(!counterparts_.exists(binding)); }
-  bool wants(std::string_view list, const JsonMap& row) override {
+  bool wants(std::string_view list, JsonMap& row) override {
     const std::uint64_t content = content_digest(list, row);
     if (has(of_winner_, content)) return false;
     // The import would refuse the permissions of a missing user. Users come first in the file.
@@ -135,11 +152,20 @@ class OnlyOnLoser final : public ExportFilter {
     const std::string_view vhost = text_of(row, list == "vhosts" ? "name" : "vhost");
     const bool is_vhost_missing = loser_.find_vhost(vhost) != nullptr && winner_.find_vhost(vhost) == nullptr;
     if (has(baseline_, content) && !is_vhost_missing) return false;
-    if (list == "users") saved_users_.emplace_back(text_of(row, "name"));
+    if (list == "users") save_user(row);
     return note(true);
   }
 
  private:
+  // A user whose tags have changed must not get back a password that the winner has replaced.
+  void save_user(JsonMap& row) {
+    const std::string& name = saved_users_.emplace_back(text_of(row, "name"));
+    const broker::UserDefinition* there = winner_.find_user(name);
+    if (there == nullptr || !has(baseline_, password_digest(*loser_.find_user(name)))) return;
+    row["password_hash"] = there->password_hash;
+    row.erase("hashing_algorithm");
+  }
+
   bool note(bool is_wanted) {
     has_found_any_ |= is_wanted;
     return is_wanted;
@@ -172,6 +198,32 @@ void find_undone_user_changes(const Catalog& loser, const Catalog& winner, const
     if (own != nullptr && own->password_hash != user.password_hash &&
         (baseline == nullptr || !has(baseline->digests, password_digest(*own))))
       add_undone(found, fmt::format("{}password change of {}", maybe, name));
+  });
+}
+
+// Names what is back in force although the loser had replaced it, such as a permission that it had narrowed.
+void find_undone_replacements(const Catalog& loser, const Catalog& winner, const Baseline& baseline,
+                              DiscardedDefinitions& found) {
+  const Digests of_winner = digests_of(winner, nullptr);
+  for_each_row(loser, nullptr, [&](std::string_view list, const JsonMap& row) {
+    const std::uint64_t content = content_digest(list, row);
+    if (!has(of_winner, name_digest(list, row)) || has(of_winner, content) || has(baseline.digests, content)) return;
+    // A change of the password alone has its own entry.
+    const std::string_view user = list == "users" ? text_of(row, "name") : std::string_view();
+    if (user.empty() || loser.find_user(user)->tags != winner.find_user(user)->tags)
+      add_undone(found, "change of " + describe_row(list, row));
+  });
+  const Counterparts on_winner(loser, winner);
+  loser.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    loser.for_each_queue(vhost.id, [&](const broker::QueueDefinition& queue) {
+      if (queue.ref.id > baseline.last_queue && on_winner.differs(queue))
+        add_undone(found, fmt::format("properties of queue '{}' in vhost '{}'", queue.name, vhost.name));
+    });
+    loser.for_each_exchange(vhost.id, [&](const broker::Exchange& exchange) {
+      const broker::ExchangeDefinition& own = exchange.definition;
+      if (own.id > baseline.last_exchange && on_winner.differs(own))
+        add_undone(found, fmt::format("properties of exchange '{}' in vhost '{}'", own.name, vhost.name));
+    });
   });
 }
 
@@ -226,7 +278,9 @@ DiscardedDefinitions find_discarded_definitions(const Side& loser, const Side& w
   std::string file = export_selected(loser.catalog, &loser.registry, filter);
   if (filter.has_found_any()) found.file = std::move(file);
   find_undone_user_changes(loser.catalog, winner.catalog, baseline, found);
-  if (baseline != nullptr) find_undone_deletions(loser.catalog, winner.catalog, *baseline, found);
+  if (baseline == nullptr) return found;
+  find_undone_replacements(loser.catalog, winner.catalog, *baseline, found);
+  find_undone_deletions(loser.catalog, winner.catalog, *baseline, found);
   return found;
 }
 

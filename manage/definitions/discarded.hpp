@@ -45,7 +45,7 @@ struct DiscardedDefinitions {
   static constexpr std::size_t kUndoneMax = 1000;
 
   std::string file = {};  // for import_definitions: what only the loser has, or has changed; empty: there is nothing
-  // The loser's deletions and password changes, as phrases: "deletion of user 'bob'". Users come first.
+  // The loser's deletions and replacements, as phrases: "deletion of user 'bob'". Users come first.
   std::vector<std::string> undone = {};
   std::size_t undone_count = 0;  // including those beyond kUndoneMax
 };

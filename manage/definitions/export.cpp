@@ -239,7 +239,7 @@ class Exporter final : public TextSource {
       if (!std::ranges::binary_search(vhosts_, vhost)) return;
       if (!std::exchange(has_registry_list_, true)) begin_list();
       if (only_.empty()) definition["vhost"] = vhost;
-      add(definition);
+      add(std::move(definition));
     });
     if (is_complete && has_registry_list_) end_list();
     return is_complete;
@@ -259,14 +259,14 @@ class Exporter final : public TextSource {
     *out_ += definition;
     ++written_;
   }
-  void add(const JsonMap& definition) {
+  void add(JsonMap definition) {
     const bool is_selected = section_ == Section::queues || section_ == Section::exchanges;
     if (filter_ == nullptr || is_selected || filter_->wants(list_name(), definition)) add_text(to_json(definition));
   }
   // Adds the name of the vhost, unless the file is for one vhost.
   void add(JsonMap definition, const VhostDefinition& vhost) {
     if (only_.empty()) definition["vhost"] = vhost.name;
-    add(definition);
+    add(std::move(definition));
   }
 
   void write_user(const broker::UserDefinition& user) {
@@ -288,7 +288,7 @@ class Exporter final : public TextSource {
     for (const auto& [name, value] : values) written[name] = value;
     written["metadata"] = std::move(values);
     if (metadata.tracing) written["tracing"] = true;
-    add(written);
+    add(std::move(written));
   }
 
   void write_permissions(const VhostDefinition& vhost) {

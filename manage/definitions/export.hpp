@@ -25,8 +25,8 @@ class ExportFilter {
   virtual bool wants(const broker::QueueDefinition& queue) = 0;
   virtual bool wants(const broker::ExchangeDefinition& exchange) = 0;
   virtual bool wants(const broker::Binding& binding) = 0;
-  // For an element of any other list of the file, such as "users".
-  virtual bool wants(std::string_view list, const JsonMap& definition) = 0;
+  // For an element of any other list of the file, such as "users". May change what is written.
+  virtual bool wants(std::string_view list, JsonMap& definition) = 0;
 
  protected:
   ~ExportFilter() = default;

@@ -41,8 +41,8 @@ constexpr FaultRule kFaultRules[] = {
     {LastingFault::log_unwritable, "log_unwritable", Severity::warning,
      "Make the log file writable and reload the node. Until then, the node logs to standard error.", kReload},
     {LastingFault::split_brain, "split_brain", Severity::warning,
-     "Import any saved definitions that you need, delete their file, and repeat the undone changes. A third node or a "
-     "witness prevents a split brain. This finding clears after a day.",
+     "If the losing node names a file, review it, pass it to import_definitions, and delete it. Repeat any undone "
+     "changes. A third node or a witness prevents a split brain. This finding clears after a day.",
      nullptr},
 };
 

@@ -23,7 +23,9 @@ std::string summary_of(const cluster::SplitResolved& split, std::size_t undone_c
       "closed its client connections, and republishes its messages.",
       split.winner);
   if (!split.file.empty())
-    text += fmt::format(" Definitions that only this side had are saved for import_definitions in {}.", split.file);
+    text +=
+        fmt::format(" Definitions that the winner lacks or has in another form are saved for import_definitions in {}.",
+                    split.file);
   if (undone_count == 0) return text + " No deletion or password change was undone";
   text += fmt::format(" Undone: {}", fmt::join(split.undone, ", "));
   if (undone_count > split.undone.size())

@@ -65,9 +65,31 @@ TEST_CASE_FIXTURE(SplitFixture, "the loser's deletions and password changes are 
   const VhostId vhost = loser.find_vhost("v")->id;
   REQUIRE(loser.apply(broker::DeleteQueue{loser.find_queue(vhost, "q")->ref.id}).ok());
   REQUIRE(loser.apply(broker::Unbind{{vhost, "amq.direct", broker::DestinationKind::queue, "r", "k", {}}}).ok());
-  CHECK(compare().undone == Texts{"password change of user 'al'", "deletion of user 'bob'", "deletion of queue 'q' in vhost 'v'",
+  CHECK(compare().undone == Texts{"password change of user 'al'", "deletion of user 'bob'",
+                                  "deletion of queue 'q' in vhost 'v'",
                                   "deletion of the binding 'k' from 'amq.direct' to 'r' in vhost 'v'"});
   CHECK(compare(false).undone == Texts{"a possible password change of user 'al'", "a possible deletion of user 'bob'"});
+}
+
+TEST_CASE_FIXTURE(SplitFixture, "a narrowed permission and a redeclared queue are listed as undone") {
+  REQUIRE(loser.apply(broker::SetPermission{"v", "bob", "", "", ""}).ok());
+  import_file(loser, R"({"queues": [{"name": "s", "vhost": "v", "arguments": {"x-max-length": 50}}]})");
+  import_file(winner, R"({"queues": [{"name": "t", "vhost": "v"}, {"name": "s", "vhost": "v"}]})");
+  const DiscardedDefinitions found = compare();
+  REQUIRE(found.undone.size() == 2);
+  CHECK(found.undone[0].starts_with("change of "));
+  CHECK(found.undone[1] == "properties of queue 's' in vhost 'v'");
+  CHECK(found.file.find("x-max-length") != std::string::npos);
+}
+
+TEST_CASE_FIXTURE(SplitFixture, "the saved file does not bring back a password that the winner has replaced") {
+  broker::UserDefinition tagged = *loser.find_user("al");
+  tagged.tags = {"monitoring"};
+  REQUIRE(loser.apply(broker::PutUser{tagged}).ok());
+  REQUIRE(winner.apply(broker::PutUser{{"al", "", {}}}).ok());
+  import_file(winner, compare().file);
+  CHECK(winner.find_user("al")->tags == tagged.tags);
+  CHECK(winner.find_user("al")->password_hash.empty());
 }
 
 TEST_CASE_FIXTURE(SplitFixture, "the permissions of a user that the winner has deleted are not saved") {

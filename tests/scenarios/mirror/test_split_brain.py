@@ -3,6 +3,7 @@
 import pytest
 
 from tests.support.clients import PERSISTENT, confirming
+from tests.support.doctor import find
 from tests.support.mirrored import await_mirrors, await_owner, fill, numbered
 from tests.support.network import cut
 from tests.support.splits import await_situation, bodies_of, messages_of, pair, split_won_by
@@ -67,6 +68,18 @@ def test_acknowledgement_counts_as_use(cluster):
         channel.send("basic.ack", delivery_tag=channel.get("m", no_ack=False).delivery_tag)
         wait_for(lambda: b.queues(columns=("messages",)) == [len(BEFORE) - 1], what="the ack takes effect")
     assert bodies_of(a, "m", len(BEFORE) - 1) == BEFORE[1:], "the messages"
+
+
+def test_warrenctl_counts_as_use(cluster):
+    """A node on which an operator has only deleted a user wins a split brain, and doctor blames no disk afterwards."""
+    a, b = pair(cluster)
+    a.ctl("add_user", "fired", "secret")
+    fill(a, BEFORE)
+    with split_won_by(b, a):
+        b.ctl("delete_user", "fired")
+    assert [row["user"] for row in a.rows("list_users")] == ["guest"], "the users"
+    await_mirrors(b, "b", "a")
+    assert not find(a, "damage_repaired"), "the findings about the disk"
 
 
 def test_paused_node_keeps_its_clients(cluster):
