@@ -105,6 +105,8 @@ class Session {
   const SessionState& session_state() const { return session_; }
   std::size_t channels() const { return channels_.size(); }
   bool running() const { return state_ == State::running; }
+  // Whether force_close() waits only for the methods that the client has already sent.
+  bool is_forced_to_close() const { return forced_close_ != nullptr; }
   bool is_finishing_methods() const { return state_ == State::finishing_methods && !wants_close_; }
   // Memory of the messages that the client has begun and may still complete. Those of operators do not count.
   std::size_t incomplete_bytes() const {

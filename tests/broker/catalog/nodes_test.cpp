@@ -1,5 +1,5 @@
-#include "tests/broker/catalog/world.hpp"
 #include "tests/broker/catalog/peer_states.hpp"
+#include "tests/broker/catalog/world.hpp"
 
 namespace warren::broker {
 namespace {

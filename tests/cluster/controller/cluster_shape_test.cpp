@@ -46,7 +46,8 @@ void check_advice(const std::vector<broker::NodeKind>& kinds, const NetsplitHand
   const auto count = static_cast<std::uint32_t>(kinds.size());
   const auto fails = [&](std::uint32_t at) { return (failed >> (at - 1) & 1) != 0; };
   ControllerNode& asked = cluster.node(1);
-  const manage::ClusterStatus report = manage::cluster_status({asked.identity, *asked.catalog, *asked.controller}, false);
+  const manage::ClusterStatus report =
+      manage::cluster_status({asked.identity, *asked.catalog, *asked.controller}, false);
   ClusterShape shape = asked.controller->view().shape();
   for (std::uint32_t at = 1; at <= count; ++at) {
     cluster.node(at).frozen = fails(at);
@@ -91,17 +92,19 @@ TEST_CASE("a node counts for a pair once it has started or is in the Raft group"
   CHECK(cluster.view().partner() == NodeId(2));
   SUBCASE("started") { REQUIRE(cluster.catalog.apply(broker::NodeUp{NodeId(3), 3, "h", 1}).ok()); }
   SUBCASE("in the group") {
-    cluster.raft.configuration = *cluster.applied.with_change({raft::MembershipChange::Op::add, NodeId(3), kDiscMember, 3});
+    cluster.raft.configuration =
+        *cluster.applied.with_change({raft::MembershipChange::Op::add, NodeId(3), kDiscMember, 3});
   }
   CHECK_FALSE(cluster.view().partner());
 }
 
 TEST_CASE("a starting node of a pair continues alone only if it is the only disc node, and not from a backup") {
   const auto outlook = [](broker::NodeKind own, broker::NodeKind other, bool is_from_backup) {
-    const ClusterShape pair{{},
-                            {{.id = NodeId(1), .name = "a", .kind = own, .is_starting = true, .is_from_backup = is_from_backup},
-                             {.id = NodeId(2), .name = "b", .kind = other}},
-                            true};
+    const ClusterShape pair{
+        {},
+        {{.id = NodeId(1), .name = "a", .kind = own, .is_starting = true, .is_from_backup = is_from_backup},
+         {.id = NodeId(2), .name = "b", .kind = other}},
+        true};
     return pair.without(NodeId(2)).outlook(NodeId(1));
   };
   CHECK(outlook(disc, ram, false) == Outlook::disc_node_alone);

@@ -202,7 +202,10 @@ TEST_CASE("a generation is not announced until its mark of use is durable") {
   TestView cluster(2);
   cluster.raft.applied = 1;
   for (const NodeId node : {NodeId(1), NodeId(2)})
-    REQUIRE(cluster.catalog.apply(broker::NodeUp{.node = node, .incarnation = 9, .host = "h", .cluster_port = 1, .feature_level = kFeatureLevel}).ok());
+    REQUIRE(cluster.catalog
+                .apply(broker::NodeUp{
+                    .node = node, .incarnation = 9, .host = "h", .cluster_port = 1, .feature_level = kFeatureLevel})
+                .ok());
   ForcedRecovery recovery({20, {1}, "n1"});
   StepEffects effects(0);
   recovery.step(GenerationUsed{}, cluster.view(), 0, effects);

@@ -8,7 +8,9 @@ using namespace warren::cluster;
 
 namespace {
 
-LogHolder disc(std::uint32_t id, raft::Index last) { return {NodeId(id), true, true, {true, true, {1, last}, {1, last}}}; }
+LogHolder disc(std::uint32_t id, raft::Index last) {
+  return {NodeId(id), true, true, {true, true, {1, last}, {1, last}}};
+}
 LogHolder running_ram(std::uint32_t id, raft::Index last) { return {NodeId(id), false, true, disc(id, last).status}; }
 LogHolder restarted_ram(std::uint32_t id, raft::Index acknowledged) {
   return {NodeId(id), false, true, {true, true, {}, {1, acknowledged}}};

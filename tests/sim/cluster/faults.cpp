@@ -2,7 +2,9 @@
 #include <algorithm>
 
 #include "base/password.hpp"
+#include "base/record_tags.hpp"
 #include "base/table_hash.hpp"
+#include "shard/storage/log_entries.hpp"
 #include "tests/sim/cluster/world.hpp"
 #include "tests/sim/world/shrink.hpp"
 
@@ -203,6 +205,9 @@ void World::start(Member& member) {
                                             member.identity.is_restored, !member.identity.known_nodes.empty()});
   if (!recovered) return sim_.fail("a disk without faults can be recovered", "{}", member.identity.name);
   if (with_story_) sim_.log("{} finds on its disk:\n{}", member.identity.name, describe(*recovered));
+  // As a real node does, which may have voted since its backup.
+  if (member.identity.is_restored && shard::has_other_members(recovered->raft_state))
+    recovered->raft_state.erase(raft::record_key(RaftStateTag::hard_state));
   restarts_.starts(member, *recovered);
   if (mix_ == Mix::mirrors) losses_.on_recovery(member, *recovered);
   // Damage may take any record of a manifest, also one that erases another.

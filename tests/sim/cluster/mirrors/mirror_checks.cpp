@@ -240,10 +240,9 @@ void MirrorChecks::on_crash(const Member& member, bool power) {
   }
   // The holders of messages are tracked for the newest generation only.
   if (member.seen_generation == generation_) return;
-  for (const auto& [number, generation] : published_in_) {
-    Publish& publish = checks_.publishes()[number];
-    publish.has_outlived_holders |= generation == member.seen_generation;
-  }
+  for (const auto* generations : {&published_in_, &confirmed_})
+    for (const auto& [number, generation] : *generations)
+      checks_.publishes()[number].has_outlived_holders |= generation == member.seen_generation;
 }
 
 void MirrorChecks::on_damage(const Member& member) {

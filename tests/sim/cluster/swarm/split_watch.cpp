@@ -164,7 +164,7 @@ void SplitWatch::check_discarded(const Member& member, ShardIndex index, const b
   const shard::Shard& shard = *member.threads[index].shard;
   for (const auto& [id, at] : member.session_shards) {
     const broker::session::Session* session = at == index ? shard.sessions().session(id) : nullptr;
-    if (session != nullptr && session->running() && session->session_state().vhost)
+    if (session != nullptr && session->running() && !session->is_forced_to_close() && session->session_state().vhost)
       return sim_.fail("the losing side closes its connections", "{} keeps one", member.identity.name);
   }
   // In an ordinary split, both sides have begun one generation from the same catalog.

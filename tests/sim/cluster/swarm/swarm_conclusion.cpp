@@ -41,8 +41,7 @@ void SwarmWork::declare_awaited() {
     for (const ShardThread& thread : member->threads)
       thread.shard->queues().divergent().for_each([&](const shard::HeldMessages& held) {
         const broker::QueueDefinition& former = held.queue.definition;
-        if (held.obstacle == manage::ReplayObstacle::no_queue && former.is_delayed())
-          awaited.insert(former.name);
+        if (held.obstacle == manage::ReplayObstacle::no_queue && former.is_delayed()) awaited.insert(former.name);
       });
     const VhostId vhost_id = vhost->id;
     for (const swarm::ExchangeHistory& exchange : history_.exchanges)
