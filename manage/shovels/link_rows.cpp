@@ -89,16 +89,19 @@ JsonMap migration_cells(const ListedLink& listed, const broker::QueueDefinition&
   const std::uint64_t left = counts.left + counts.held;
   const std::string& reason =
       runs && (status.reason.empty() || counts.held == 0 || counts.waits_for_room) ? counts.reason : status.reason;
+  const shovel::Uri& peer = is_outbound ? migration.destinations[status.destination] : migration.sources[status.source];
   return {{"vhost", status.plan.key.vhost},
           {"queue", queue.name},
           {"migration", status.plan.key.name},
           {"direction", is_outbound ? "to" : "from"},
-          {"peer", (is_outbound ? migration.destinations[status.destination] : migration.sources[status.source]).shown},
+          {"peer", peer.shown},
           {"state", migration_state(counts, runs, reason)},
           {"moved", counts.moved},
           {"left", left},
           {"consumers", counts.consumers},
-          {"reason", reason}};
+          {"reason", reason},
+          {"peer_user", peer.user},
+          {"local_connection", text_or_null(status.local_connection)}};
 }
 
 QueryKind query_of(LinkKind kind) {
