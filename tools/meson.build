@@ -46,6 +46,7 @@ ctl_sources = files(
   'ctl/migrate/progress.cpp',
   'ctl/migrate/quorum_ttl.cpp',
   'ctl/migrate/survey.cpp',
+  'ctl/migrate/usage.cpp',
   'ctl/banner.cpp',
   'ctl/command.cpp',
   'ctl/command_connectivity.cpp',

@@ -15,6 +15,7 @@ tools_tests = files(
   'ctl/migrate/plan_test.cpp',
   'ctl/migrate/quorum_ttl_test.cpp',
   'ctl/migrate/survey_test.cpp',
+  'ctl/migrate/usage_test.cpp',
   'ctl/node/find_node_test.cpp',
   'ctl/node/http_client_test.cpp',
   'ctl/node/socket_client_test.cpp',

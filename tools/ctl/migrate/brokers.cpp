@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "base/text/utf8.hpp"
 #include "tools/ctl/migrate/definitions.hpp"
 
 namespace warren::ctl {
@@ -45,26 +44,6 @@ void Brokers::fail(std::string error) {
   if (ok()) error_ = std::move(error);
 }
 
-void Brokers::add_queue(std::string_view vhost, const JsonMap& queue, Usage& usage) const {
-  if (is_skipped_queue(queue) || !scope_.has_queue(vhost, text_of(queue, "name"))) return;
-  const QueueName name(vhost, text_of(queue, "name"));
-  usage.messages[name] = integer_of(queue, "messages").value_or(0);
-  usage.is_stream[name] = text_of(queue, "type") == "stream";
-}
-
-void Brokers::add_clients(const JsonList& connections, Usage& usage) const {
-  for (const JsonValue& value : connections) {
-    const JsonMap& one = fields_of(value);
-    const std::string_view label = text_of(one, "user_provided_name");
-    const bool is_own_link = (label.starts_with("Shovel ") || label.starts_with("Federation link")) &&
-                             text_of(one, "host") == text_of(one, "peer_host");
-    if (text_of(one, "name").starts_with('<') || label == "Warren migration" || is_own_link) continue;
-    if (!scope_.has_vhost(text_of(one, "vhost"))) continue;
-    usage.clients.push_back(printable_text(fmt::format("{} of user '{}'{}{}", text_of(one, "name"),
-                                                       text_of(one, "user"), label.empty() ? "" : ": ", label)));
-  }
-}
-
 // ---- Warren ----
 
 JsonValue Brokers::ask_warren(std::string operation, JsonMap arguments) {
@@ -92,14 +71,20 @@ Usage Brokers::warren_usage() {
     const std::string_view vhost = text_of(fields_of(row), "name");
     if (!scope_.has_vhost(vhost)) continue;
     for (const JsonValue& queue :
-         warren_rows("list_queues", {{"vhost", vhost}, {"columns", JsonList{"name", "type", "exclusive", "messages"}}}))
-      add_queue(vhost, fields_of(queue), usage);
+         warren_rows("list_queues",
+                     {{"vhost", vhost}, {"columns", JsonList{"name", "type", "exclusive", "state", "messages"}}}))
+      add_queue(vhost, fields_of(queue), scope_, usage);
     for (const JsonValue& exchange : warren_rows("list_delayed", {{"vhost", vhost}}))
-      if (const std::int64_t count = integer_of(fields_of(exchange), "messages_delayed").value_or(0))
+      if (const std::int64_t count = integer_of(fields_of(exchange), "messages_delayed").value_or(kUnknownCount))
         usage.messages[QueueName(vhost, fmt::format("{}{}", kDelayedPrefix, text_of(fields_of(exchange), "name")))] =
             count;
   }
-  add_clients(warren_rows("list_connections", {{"columns", JsonList{"name", "user", "vhost"}}}), usage);
+  add_clients(warren_rows("list_connections", {{"columns", JsonList{"name", "user", "vhost"}}}), scope_, usage);
+  const JsonMap cluster = fields_of(ask_warren("cluster_status"));
+  for (const std::string_view kind : {"disk_nodes", "ram_nodes"})
+    for (const JsonValue& node : list_of(cluster, kind))
+      if (node.is_string() && std::ranges::count(list_of(cluster, "running_nodes"), node) == 0)
+        usage.down_nodes.emplace_back(node.get_string());
   return usage;
 }
 
@@ -128,16 +113,43 @@ JsonValue Brokers::ask_rabbit(const std::string& path, std::string body) {
                              without_html_escapes(text_of(fields_of(*value), "reason"))));
 }
 
+JsonList Brokers::link_rows(const Survey& survey) {
+  const std::string name = survey.migration_name();
+  JsonList rows;
+  for (JsonValue& row :
+       warren_rows("migration_status", {{"columns", JsonList{"vhost", "migration", "peer_user", "local_connection"}}}))
+    if (text_of(fields_of(row), "migration") == name) rows.push_back(std::move(row));
+  return rows;
+}
+
+JsonList Brokers::list_rabbit_connections(const Survey& survey) {
+  JsonList tracked;
+  if (survey.has_statistics() && !survey.is_warren())
+    tracked = items_of(ask_rabbit("connections?disable_stats=true&columns=name,vhost,user"));
+  const std::string path =
+      "connections?columns=name,vhost,user,user_provided_name,host,peer_host,protocol,auth_mechanism";
+  return merge_connections(items_of(ask_rabbit(path)), tracked);
+}
+
+JsonList Brokers::rabbit_connections(const Survey& survey) {
+  const JsonList connections = list_rabbit_connections(survey);
+  if (std::ranges::none_of(connections, lacks_details, fields_of)) return without_own_connections(connections, {}, {});
+  const JsonList rows_before = link_rows(survey);
+  const JsonList listed_again = list_rabbit_connections(survey);
+  return without_own_connections(listed_again, rows_before, link_rows(survey));
+}
+
 Survey Brokers::survey() {
-  Survey survey{
-      .overview = fields_of(ask_rabbit("overview")),
-      .user = fields_of(ask_rabbit("whoami")),
-      .definitions = fields_of(ask_rabbit("definitions")),
-      .queues = items_of(ask_rabbit(
-          "queues?columns=vhost,name,type,durable,exclusive,auto_delete,arguments,effective_policy_definition")),
-      .nodes = items_of(ask_rabbit("nodes?columns=name,enabled_plugins"))};
-  for (JsonValue& one : items_of(ask_rabbit("connections?columns=name,vhost,user,protocol,auth_mechanism")))
+  Survey survey{.overview = fields_of(ask_rabbit("overview")),
+                .user = fields_of(ask_rabbit("whoami")),
+                .definitions = fields_of(ask_rabbit("definitions")),
+                .queues = items_of(
+                    ask_rabbit("queues?columns=vhost,name,type,durable,exclusive,auto_delete,arguments,state,policy,"
+                               "operator_policy,effective_policy_definition")),
+                .nodes = items_of(ask_rabbit("nodes?columns=name,running,enabled_plugins"))};
+  for (JsonValue& one : rabbit_connections(survey))
     if (scope_.has_vhost(text_of(fields_of(one), "vhost"))) survey.connections.push_back(std::move(one));
+  complete_queue_policies(survey);
   complete_definitions(survey);
   return survey;
 }
@@ -169,10 +181,12 @@ void Brokers::add_delayed_messages(const Survey& survey, const JsonMap& exchange
 
 Usage Brokers::rabbit_usage(const Survey& survey) {
   Usage usage;
-  for (const JsonValue& queue : items_of(
-           ask_rabbit("queues?disable_stats=true&enable_queue_totals=true&columns=vhost,name,type,exclusive,messages")))
-    add_queue(text_of(fields_of(queue), "vhost"), fields_of(queue), usage);
-  add_clients(items_of(ask_rabbit("connections?columns=name,user_provided_name,user,vhost,host,peer_host")), usage);
+  // The clients come first, so that the counts include what a client published just before it left.
+  add_clients(rabbit_connections(survey), scope_, usage);
+  const std::string queues = "queues?disable_stats=true&columns=vhost,name,type,exclusive,state";
+  const JsonList counted = items_of(ask_rabbit(queues + ",messages&enable_queue_totals=true"));
+  add_rabbit_queues(counted, items_of(ask_rabbit(queues)), scope_, usage);
+  usage.down_nodes = down_nodes(items_of(ask_rabbit("nodes?columns=name,running")));
   for (const JsonValue& value : list_of(survey.definitions, "exchanges"))
     if (const JsonMap& exchange = fields_of(value);
         ok() && text_of(exchange, "type") == "x-delayed-message" && scope_.has_vhost(text_of(exchange, "vhost")))

@@ -1,35 +1,18 @@
 // The requests of a migration to its two brokers.
 #pragma once
 
-#include <cstdint>
-#include <map>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "tools/ctl/migrate/plan.hpp"
 #include "tools/ctl/migrate/survey.hpp"
+#include "tools/ctl/migrate/usage.hpp"
 #include "tools/ctl/node/http_client.hpp"
 
 namespace warren::ctl {
 
 // Reads http[s]://[USER:PASSWORD@]HOST[:PORT][/PREFIX].
 Result<NodeUrl, std::string> read_rabbit_url(std::string text);
-
-using QueueName = std::pair<std::string, std::string>;  // with the vhost first
-
-// Begins the name under which Usage has the messages of a delayed exchange.
-inline constexpr std::string_view kDelayedPrefix = "delayed in exchange ";
-
-// In place of a number of messages that could not be found out.
-inline constexpr std::int64_t kUnknownCount = -1;
-
-// The present use of one broker, within the scope of the migration.
-struct Usage {
-  std::map<QueueName, std::int64_t> messages;  // ready and unacked; without skipped queues
-  std::map<QueueName, bool> is_stream;         // has only queues
-  std::vector<std::string> clients;            // names of connections, except those of the brokers themselves
-};
 
 // After the first error all requests do nothing, and return empty values.
 class Brokers {
@@ -54,8 +37,11 @@ class Brokers {
   std::string take_error() { return std::exchange(error_, {}); }
 
  private:
-  void add_queue(std::string_view vhost, const JsonMap& queue, Usage& usage) const;
-  void add_clients(const JsonList& connections, Usage& usage) const;
+  // Returns RabbitMQ's connections, except those of the migration.
+  JsonList rabbit_connections(const Survey& survey);
+  JsonList list_rabbit_connections(const Survey& survey);
+  // Returns the connection of each row of migration_status that belongs to this RabbitMQ cluster.
+  JsonList link_rows(const Survey& survey);
   void add_delayed_messages(const Survey& survey, const JsonMap& exchange, Usage& usage) const;
 
   NodeClient& warren_;

@@ -134,15 +134,15 @@ void examine_plugins(const Survey& survey, Findings& findings) {
                         "Clients and authentication methods that depend on them must be changed or stay on RabbitMQ."});
 }
 
-// Shovels and other plugins have direct connections. A new connection has no statistics yet.
+// Shovels and other plugins have direct connections.
 bool is_of_client(const JsonMap& connection) {
   const std::string_view protocol = text_of(connection, "protocol");
-  return !protocol.empty() && !protocol.starts_with("Direct");
+  return lacks_details(connection) || (!protocol.empty() && !protocol.starts_with("Direct"));
 }
 
 // Returns what the client needs and Warren lacks; empty: nothing.
 std::string lacking_for(const JsonMap& connection) {
-  if (!is_of_client(connection)) return {};
+  if (!is_of_client(connection) || lacks_details(connection)) return {};
   const std::string_view protocol = text_of(connection, "protocol");
   const std::string_view mechanism = text_of(connection, "auth_mechanism");
   if (!protocol.starts_with("AMQP 0-")) return fmt::format("the protocol {}", protocol);
@@ -158,8 +158,8 @@ void examine_external_users(const Survey& survey, bool has_external_backend, Fin
     has_password[text_of(fields_of(user), "name")] = !text_of(fields_of(user), "password_hash").empty();
   const auto is_external = [&](const JsonMap& connection) {
     const auto user = has_password.find(text_of(connection, "user"));
-    return is_of_client(connection) &&
-           (user == has_password.end() || (!user->second && text_of(connection, "auth_mechanism") != "EXTERNAL"));
+    const bool may_use_certificate = lacks_details(connection) || text_of(connection, "auth_mechanism") == "EXTERNAL";
+    return is_of_client(connection) && (user == has_password.end() || (!user->second && !may_use_certificate));
   };
   find_objects(
       survey.connections, is_external,
@@ -180,6 +180,38 @@ void examine_clients(const Survey& survey, Findings& findings) {
         {printable_text(fmt::format("Clients use {}, which Warren does not support", what)),
          "Change these clients first, or leave their vhosts on RabbitMQ.", true},
         findings);
+}
+
+void examine_availability(const Survey& survey, Findings& findings) {
+  if (const std::vector<std::string> nodes = down_nodes(survey.nodes); !nodes.empty())
+    findings.push_back({printable_text(fmt::format("These RabbitMQ nodes are down: {}", fmt::join(nodes, ", "))),
+                        "Start them, or remove them with 'rabbitmqctl forget_cluster_node', which deletes the messages "
+                        "that only they store. Until then, --finish fails.",
+                        true});
+  find_objects(
+      survey.queues, [](const JsonMap& one) { return !is_skipped_queue(one) && is_unavailable_queue(one); },
+      {"These queues are unavailable, so their messages cannot be counted or moved",
+       "Start the RabbitMQ nodes that host them. Until then, --finish fails.", true},
+      findings);
+}
+
+// Reports the checks that are impossible without statistics.
+void examine_statistics(const Survey& survey, Findings& findings) {
+  find_objects(
+      survey.connections, lacks_details,
+      {"RabbitMQ has no statistics for these connections, so their protocols and authentication mechanisms "
+       "were not checked",
+       "Run 'rabbitmqctl list_connections name protocol auth_mechanism'. Warren supports only AMQP 0-9-1.", true},
+      findings);
+  if (survey.has_statistics()) return;
+  findings.push_back({"RabbitMQ's statistics are disabled, so its plugins were not checked",
+                      "Run 'rabbitmq-plugins list --enabled', and check that Warren supports the features you use."});
+  find_objects(
+      list_of(survey.definitions, "exchanges"),
+      [](const JsonMap& one) { return text_of(one, "type") == "x-delayed-message"; },
+      {"Without statistics, the messages in these delayed exchanges cannot be counted on every node",
+       "Enable RabbitMQ's statistics, or wait until the longest delay has passed and use --finish --force.", true},
+      findings);
 }
 
 // `copied`: the definitions that RabbitMQ lacks.
@@ -206,6 +238,8 @@ bool limits_connections(const JsonMap& limits) {
 
 Findings findings_of(const Survey& survey, bool has_external_backend) {
   Findings findings;
+  examine_availability(survey, findings);
+  examine_statistics(survey, findings);
   examine_permissions(survey, findings);
   examine_queues(survey, findings);
   examine_exchanges(survey.definitions, findings);

@@ -11,10 +11,12 @@
 #include "base/text/url.hpp"
 #include "base/text/utf8.hpp"
 #include "base/text/words.hpp"
+#include "shovel/definitions/uri.hpp"
 #include "tools/ctl/migrate/brokers.hpp"
 #include "tools/ctl/migrate/definitions.hpp"
 #include "tools/ctl/migrate/plan.hpp"
 #include "tools/ctl/migrate/progress.hpp"
+#include "tools/ctl/migrate/usage.hpp"
 
 namespace warren::ctl {
 namespace {
@@ -24,10 +26,8 @@ constexpr std::int64_t kUsageEach_ms = 5000;
 constexpr std::int64_t kPrintEach_ms = 5000;  // without a terminal
 // RabbitMQ's statistics are up to two of its intervals old.
 constexpr std::int64_t kSettle_ms = 12'000;
-
-QueueName queue_of(const JsonValue& row) {
-  return QueueName(text_of(fields_of(row), "vhost"), text_of(fields_of(row), "queue"));
-}
+// Clients that keep returning must not make --finish wait forever.
+constexpr int kRecountsAwaitedMax = 3;
 
 // `state`: only of the rows that have it; empty: of all.
 std::set<std::string> vhosts_of(const JsonList& rows, std::string_view state = {}) {
@@ -75,6 +75,10 @@ class Migration {
   }
   std::string_view source_name() const { return is_outbound_ ? "Warren" : "RabbitMQ"; }
   std::string_view direction() const { return is_outbound_ ? "to" : "from"; }
+  std::string down_node_text(std::string_view node) const {
+    return printable_text(
+        fmt::format("{} node {} is down, so its clients and queues cannot be checked", source_name(), node));
+  }
   Usage source_usage() { return is_outbound_ ? brokers_.warren_usage() : brokers_.rabbit_usage(survey_); }
 
   // ---- definitions ----
@@ -83,9 +87,7 @@ class Migration {
     present_ = brokers_.warren_definitions();
     survey_ = brokers_.survey();
     if (!brokers_.ok()) return false;
-    name_ = "rabbitmq";
-    for (const JsonValue& one : list_of(survey_.definitions, "global_parameters"))
-      if (text_of(fields_of(one), "name") == "internal_cluster_id") name_ = text_of(fields_of(one), "value");
+    name_ = survey_.migration_name();
     const JsonMap cluster = fields_of(brokers_.ask_warren("cluster_status"));
     if (survey_.is_warren() &&
         std::ranges::count(list_of(cluster, "running_nodes"), JsonValue(text_of(survey_.overview, "node"))) != 0)
@@ -102,7 +104,11 @@ class Migration {
       return brokers_.warren_rows("check_definitions", {{"definitions", to_json(definitions)}});
     };
     const bool has_backend = fields_of(brokers_.ask_warren("status")).contains("auth_backends");
-    return plan_migration(survey_, present_, {scope_, is_outbound_, is_resumed, refused_of, has_backend});
+    MigrationPlan plan = plan_migration(survey_, present_, {scope_, is_outbound_, is_resumed, refused_of, has_backend});
+    if (const auto uris = amqp_uris(); !uris)
+      plan.findings.push_back(
+          {uris.error(), "Pass --amqp amqp[s]://HOST:PORT,... to every step of the migration.", true});
+    return plan;
   }
 
   // Returns the exit code of --check.
@@ -146,22 +152,33 @@ class Migration {
 
   // ---- messages ----
 
-  JsonList amqp_uris() {
+  Result<JsonList, std::string> amqp_uris() const {
     const NodeUrl& url = brokers_.rabbit();
     std::vector<std::string> addresses;
     std::istringstream given{std::string(text_of(invocation_.arguments, "amqp"))};
     for (std::string one; std::getline(given, one, ',');) addresses.push_back(one);
     if (addresses.empty()) addresses = amqp_addresses(survey_.overview, url.host, url.has_tls);
-    if (addresses.empty()) brokers_.fail("RabbitMQ reports no suitable AMQP listener; specify its address with --amqp");
+    if (addresses.empty())
+      return std::string(survey_.has_statistics()
+                             ? "RabbitMQ reports no suitable AMQP listener"
+                             : "RabbitMQ does not report its AMQP listeners, because its statistics are disabled");
     JsonList uris;
     for (std::string& uri : addresses) {
       if (uri.find('@') == uri.npos && uri.find("://") != uri.npos)
         uri.insert(uri.find("://") + 3, encode_percent(url.user) + ':' + encode_percent(url.password) + '@');
       if (uri.starts_with("amqps") && !url.ca_file.empty())
         uri += (uri.find('?') == uri.npos ? "?cacertfile=" : "&cacertfile=") + encode_percent(url.ca_file);
+      if (const auto parsed = shovel::read_uri(uri, "/"); !parsed)
+        return "An AMQP address is invalid: " + parsed.error();
       uris.emplace_back(uri);
     }
     return uris;
+  }
+
+  // Comes before the first change, so that a step does not fail halfway.
+  void require_amqp_uris() {
+    if (const auto uris = amqp_uris(); !uris)
+      brokers_.fail(uris.error() + "; specify RabbitMQ's AMQP addresses with --amqp. Nothing was changed");
   }
 
   void set_migration(std::string_view vhost, std::string_view name, const JsonMap& value) {
@@ -176,10 +193,12 @@ class Migration {
 
   // `running`: rows whose vhosts keep their URIs.
   void start_vhosts(const MigrationPlan& plan, const JsonList& running) {
+    const Result<JsonList, std::string> uris = amqp_uris();
+    if (!uris) return brokers_.fail(uris.error());
     const std::set<std::string> kept = vhosts_of(running);
     const bool may_impersonate = to_json(survey_.user["tags"]).find("impersonator") != std::string::npos;
     JsonMap value{{"direction", direction()},
-                  {"uri", amqp_uris()},
+                  {"uri", *uris},
                   {"node", client_.name()},
                   {"is-warren", survey_.is_warren()},
                   {"may-impersonate", may_impersonate},
@@ -219,7 +238,13 @@ class Migration {
       if (text_of(fields_of(row), "migration") == name_ && text_of(fields_of(row), "direction") == direction() &&
           source.messages.contains(queue_of(row)))
         rows.push_back(std::move(row));
+    mark_unavailable(source, rows);
     return rows;
+  }
+
+  // Whether the source is known to have no clients, and all its queues can be counted.
+  bool is_quiet(const Usage& source, const JsonList& rows) const {
+    return source.down_nodes.empty() && !source.has_unavailable_queues() && remaining_clients(source, rows).empty();
   }
 
   int start() {
@@ -229,6 +254,7 @@ class Migration {
     print_findings(plan);
     // The nodes know only their own queue, and the wrong way to read a source can lose its messages.
     if (plan.has_conflicts) brokers_.fail("queues of the same name differ between the brokers; nothing was changed");
+    require_amqp_uris();
     say(is_resumed ? "Resuming: copying new definitions ..." : "Copying the definitions ...");
     copy_definitions(plan, /*with_links=*/false);
     start_vhosts(plan, {});
@@ -265,7 +291,7 @@ class Migration {
   }
 
   int watch(Usage source) {
-    std::string last_error;
+    std::string last_obstacle;
     bool has_run = false;
     const std::int64_t began_ms = client_.now_ms();
     for (std::int64_t refreshed_ms = began_ms; !is_timed_out();
@@ -280,7 +306,7 @@ class Migration {
       const bool has_started = failed != 0
                                    ? client_.now_ms() > began_ms + kUsageEach_ms
                                    : count_in_state(rows, "starting") < std::max<std::int64_t>(1, std::ssize(rows));
-      const bool is_last = flag("no_wait") ? has_started : is_drained(rows) && remaining_clients(source, rows).empty();
+      const bool is_last = flag("no_wait") ? has_started : is_drained(rows) && is_quiet(source, rows);
       if (brokers_.ok()) draw(rows, is_last);
       if (brokers_.ok() && is_last) {
         if (!flag("no_wait"))
@@ -293,8 +319,9 @@ class Migration {
         refresh(source);
         refreshed_ms = client_.now_ms();
       }
-      if (const std::string error = brokers_.take_error(); !error.empty() && error != last_error)
-        say("Waiting: " + (last_error = error));
+      if (!source.down_nodes.empty()) brokers_.fail(down_node_text(source.down_nodes.front()));
+      if (const std::string error = brokers_.take_error(); !error.empty() && error != last_obstacle)
+        say("Waiting: " + (last_obstacle = error));
     }
     say("Timed out waiting. The migration continues.");
     return manage::kTemporary;
@@ -313,42 +340,39 @@ class Migration {
     return manage::kOk;
   }
 
-  // Returns, for each queue of the source that is not done, the reason.
-  static std::map<QueueName, std::string> unfinished(Usage& source, const JsonList& rows) {
-    std::map<QueueName, std::string> open;
-    for (const auto& [name, messages] : source.messages)
-      if (messages == kUnknownCount)
-        open[name] = "that node's HTTP API does not report a message count";
-      else if (messages != 0)
-        open[name] =
-            name.second.starts_with(kDelayedPrefix) ? "the messages move when they are due" : "it was not imported";
-    for (const JsonValue& value : rows) {
-      const JsonMap& row = fields_of(value);
-      const QueueName name = queue_of(value);
-      const bool has_unacked = source.messages[name] != 0 && !source.is_stream[name];
-      open[name] = text_of(row, "reason").empty() ? "it still has messages" : text_of(row, "reason");
-      if (text_of(row, "state") == "empty" && !has_unacked) open.erase(name);
-    }
-    return open;
+  // Makes the links count all queues again. Until then, their rows are not "empty".
+  void recount(const JsonList& rows) {
+    for (const std::string& vhost : vhosts_of(rows))
+      brokers_.ask_warren("restart_federation_link", {{"id", "migrations"}, {"vhost", vhost}});
   }
 
   // Waits as long as the work that is left gets less.
   JsonList settle(Usage& source, bool is_finishing) {
     // The source's statistics must show all clients that were there at the start.
     const std::int64_t trusted_ms = started_ms_ + (is_outbound_ || survey_.is_warren() ? 0 : kSettle_ms / 2);
-    std::pair<std::size_t, std::int64_t> least{SIZE_MAX, INT64_MAX};
+    constexpr std::pair<std::size_t, std::int64_t> kMostWork{SIZE_MAX, INT64_MAX};
+    std::pair<std::size_t, std::int64_t> least = kMostWork;
+    int recounts = 0;
+    bool was_quiet = false;
     for (std::int64_t until_ms = 0;; client_.pause_ms(kWatchEach_ms + std::ssize(source.messages) / 5)) {
       source = source_usage();
       JsonList rows = rows_of(source);
-      std::pair<std::size_t, std::int64_t> work{unfinished(source, rows).size(), 0};
+      // A count is valid only if it was taken after the last client had left, and while its queue had a leader.
+      const bool has_become_quiet = is_quiet(source, rows) && !was_quiet;
+      was_quiet = is_quiet(source, rows);
+      if (has_become_quiet || recounts == 0) {
+        recount(rows);
+        if (++recounts <= kRecountsAwaitedMax) least = kMostWork;
+        continue;
+      }
+      std::pair<std::size_t, std::int64_t> work{unfinished_queues(source, rows).size(), 0};
       for (const JsonValue& row : rows) work.second += integer_of(fields_of(row), "left").value_or(0);
       if (work < least) until_ms = client_.now_ms() + kSettle_ms;
       least = std::min(least, work);
-      const bool has_no_clients = remaining_clients(source, rows).empty() && client_.now_ms() >= trusted_ms;
       // finish() takes care of the retry queues.
       const bool is_done =
           work.first == static_cast<std::size_t>(is_finishing ? 0 : count_in_state(rows, "expiring")) &&
-          (flag("force") || has_no_clients);
+          (flag("force") || (was_quiet && client_.now_ms() >= trusted_ms));
       if (is_done || !brokers_.ok() || is_timed_out() || client_.now_ms() > until_ms) return rows;
     }
   }
@@ -367,14 +391,17 @@ class Migration {
     return later_rows;
   }
 
+  static std::string count_text(std::int64_t messages) {
+    return messages == kUnknownCount ? "?" : std::to_string(messages);
+  }
+
   void print_counts(Usage& source, Counts& moved, const std::map<QueueName, std::string>& open) {
     Usage destination = is_outbound_ ? brokers_.rabbit_usage(survey_) : brokers_.warren_usage();
     constexpr std::string_view kLine = "{:<12} {:<28} {:>10} {:>10} {:>10}  {}";
     say(fmt::format(kLine, "vhost", "queue", source_name(), "moved", is_outbound_ ? "RabbitMQ" : "Warren", "result"));
     for (const auto& [name, messages] : source.messages)
-      say(fmt::format(kLine, printable_text(name.first), printable_text(name.second),
-                      messages == kUnknownCount ? "?" : std::to_string(messages), moved[name],
-                      destination.messages[name],
+      say(fmt::format(kLine, printable_text(name.first), printable_text(name.second), count_text(messages), moved[name],
+                      count_text(destination.messages[name]),
                       open.contains(name)      ? open.at(name)
                       : source.is_stream[name] ? "copied"
                                                : "ok"));
@@ -404,25 +431,30 @@ class Migration {
       brokers_.fail(
           "a partial migration is running. To finish it, repeat its --vhost and --queues options; to migrate more, "
           "run this command without --finish first");
+    require_amqp_uris();
     copy_definitions(plan, /*with_links=*/false);
     start_vhosts(plan, rows);
-    for (const std::string& vhost : plan.vhosts)
-      brokers_.ask_warren("restart_federation_link", {{"id", "migrations"}, {"vhost", vhost}});
     rows = settle(source, /*is_finishing=*/false);
     Counts moved;
-    if (count_in_state(rows, "expiring") != 0 && (flag("force") || remaining_clients(source, rows).empty()))
+    if (count_in_state(rows, "expiring") != 0 && (flag("force") || is_quiet(source, rows)))
       rows = move_retry_queues(source, rows, moved);
     for (const JsonValue& row : rows) moved[queue_of(row)] += integer_of(fields_of(row), "moved").value_or(0);
-    const std::map<QueueName, std::string> open = unfinished(source, rows);
+    const std::map<QueueName, std::string> open = unfinished_queues(source, rows);
     print_counts(source, moved, open);
     const std::vector<std::string> clients = remaining_clients(source, rows);
     for (const std::string& client : clients) say(fmt::format("{} still has the client {}", source_name(), client));
-    if ((!open.empty() || !clients.empty()) && !flag("force"))
-      brokers_.fail(
-          fmt::format("Unfinished queues: {}. Clients that have not moved: {}. The migration continues; --force "
-                      "ends it anyway",
-                      open.size(), clients.size()));
+    for (const std::string& node : source.down_nodes) say(down_node_text(node));
+    const bool is_complete = open.empty() && is_quiet(source, rows);
+    std::string remains =
+        fmt::format("Unfinished queues: {}. Clients that have not moved: {}.", open.size(), clients.size());
+    if (!source.down_nodes.empty()) remains += fmt::format(" Nodes that are down: {}.", source.down_nodes.size());
+    if (!is_complete && !flag("force")) brokers_.fail(remains + " The migration continues; --force ends it anyway");
     end_migration(plan);
+    if (is_complete)
+      print_success();
+    else
+      say(fmt::format("The migration was ended by --force. {} Messages that were not moved stay on {}.", remains,
+                      source_name()));
     return manage::kOk;
   }
 
@@ -436,6 +468,9 @@ class Migration {
       brokers_.ask_warren("delete_user", {{"username", "guest"}});
       say("Deleted the user guest, which RabbitMQ does not have.");
     }
+  }
+
+  void print_success() {
     if (!scope_.queue_pattern.empty())
       say(fmt::format(
           "The migration of these queues is finished. Messages published to them on {} from now on stay there.",

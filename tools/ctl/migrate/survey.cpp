@@ -25,6 +25,55 @@ void name_default_type(const Survey& survey, JsonMap& vhost) {
 
 }  // namespace
 
+std::string Survey::migration_name() const {
+  for (const JsonValue& one : list_of(definitions, "global_parameters"))
+    if (text_of(fields_of(one), "name") == "internal_cluster_id") return std::string(text_of(fields_of(one), "value"));
+  return "rabbitmq";
+}
+
+bool is_unavailable_queue(const JsonMap& queue) {
+  constexpr std::string_view kStates[] = {"down",        "minority", "crashed",  "stopped",    "terminated",
+                                          "unreachable", "degraded", "electing", "unavailable"};
+  return std::ranges::count(kStates, text_of(queue, "state")) != 0;
+}
+
+std::vector<std::string> down_nodes(const JsonList& nodes) {
+  std::vector<std::string> names;
+  for (const JsonValue& value : nodes)
+    if (const JsonMap& node = fields_of(value); node.contains("running") && !flag_of(node, "running"))
+      names.emplace_back(text_of(node, "name"));
+  return names;
+}
+
+bool is_direct_connection(const JsonMap& connection) { return text_of(connection, "name").starts_with('<'); }
+
+bool lacks_details(const JsonMap& connection) {
+  return !is_direct_connection(connection) && text_of(connection, "protocol").empty() &&
+         text_of(connection, "user_provided_name").empty();
+}
+
+void complete_queue_policies(Survey& survey) {
+  using PolicyName = std::pair<std::string_view, std::string_view>;  // with the vhost first
+  const auto name_of = [](const JsonMap& one, std::string_view field) {
+    return PolicyName(text_of(one, "vhost"), text_of(one, field));
+  };
+  std::map<PolicyName, JsonMap> policies;
+  std::map<PolicyName, JsonMap> operator_policies;
+  for (const JsonValue& one : list_of(survey.definitions, "policies"))
+    policies[name_of(fields_of(one), "name")] = map_of(fields_of(one), "definition");
+  for (const JsonValue& one : list_of(survey.definitions, "parameters"))
+    if (text_of(fields_of(one), "component") == "operator_policy")
+      operator_policies[name_of(fields_of(one), "name")] = map_of(map_of(fields_of(one), "value"), "definition");
+  for (JsonValue& value : survey.queues) {
+    JsonMap* queue = value.if_object();
+    if (queue == nullptr || queue->contains("effective_policy_definition")) continue;
+    // The findings depend on which keys are set, so it does not matter which policy's limit is the lower one.
+    JsonMap keys = policies[name_of(*queue, "policy")];
+    for (const auto& [key, setting] : operator_policies[name_of(*queue, "operator_policy")]) keys[key] = setting;
+    (*queue)["effective_policy_definition"] = std::move(keys);
+  }
+}
+
 void complete_definitions(Survey& survey) {
   survey.definitions = missing_definitions(survey.definitions, {});
   std::map<std::string, std::string_view> types;

@@ -16,11 +16,27 @@ struct Survey {
   JsonMap definitions;
   JsonList queues;
   JsonList nodes;
-  JsonList connections = {};  // of the vhosts that are migrated
+  JsonList connections = {};  // of the vhosts that are migrated, without the migration's own
 
   bool is_warren() const { return text_of(overview, "product_name") == "Warren"; }
   std::string_view version() const { return text_of(overview, "rabbitmq_version"); }
+  // Without them, RabbitMQ reports no listeners, no plugins, and only the name, vhost and user of a connection.
+  bool has_statistics() const { return !flag_of(overview, "disable_stats"); }
+  // The name of the migration's parameters on Warren. It is the same through every node of RabbitMQ.
+  std::string migration_name() const;
 };
+
+// Whether the state in a row of a queue listing, of either broker, means that its messages cannot be counted.
+bool is_unavailable_queue(const JsonMap& queue);
+// Returns the names of the rows of /api/nodes that are not running.
+std::vector<std::string> down_nodes(const JsonList& nodes);
+// Whether the connection is inside the broker, as those of shovels and other plugins are.
+bool is_direct_connection(const JsonMap& connection);
+// Whether it is a network connection of which RabbitMQ reports neither the protocol nor the label.
+bool lacks_details(const JsonMap& connection);
+
+// Gives each queue its effective_policy_definition, of which RabbitMQ 3 without statistics reports only the names.
+void complete_queue_policies(Survey& survey);
 
 // Puts into the definitions what RabbitMQ implies: the types of queues, the default type of each vhost, and the cluster
 // name that upstreams know.
