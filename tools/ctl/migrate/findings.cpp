@@ -195,14 +195,15 @@ void examine_availability(const Survey& survey, Findings& findings) {
       findings);
 }
 
-// Reports the checks that are impossible without statistics.
+// Reports the checks that are impossible without statistics. If they are enabled, a connection usually lacks them only
+// for its first seconds, which must not fail the check.
 void examine_statistics(const Survey& survey, Findings& findings) {
-  find_objects(
-      survey.connections, lacks_details,
-      {"RabbitMQ has no statistics for these connections, so their protocols and authentication mechanisms "
-       "were not checked",
-       "Run 'rabbitmqctl list_connections name protocol auth_mechanism'. Warren supports only AMQP 0-9-1.", true},
-      findings);
+  find_objects(survey.connections, lacks_details,
+               {"RabbitMQ has no statistics for these connections, so their protocols and authentication mechanisms "
+                "were not checked",
+                "Run 'rabbitmqctl list_connections name protocol auth_mechanism'. Warren supports only AMQP 0-9-1.",
+                !survey.has_statistics()},
+               findings);
   if (survey.has_statistics()) return;
   findings.push_back({"RabbitMQ's statistics are disabled, so its plugins were not checked",
                       "Run 'rabbitmq-plugins list --enabled', and check that Warren supports the features you use."});

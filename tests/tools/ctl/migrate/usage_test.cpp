@@ -92,6 +92,8 @@ TEST_CASE("the check reports what it cannot examine") {
   survey.connections = listing(R"([{"name":"a","vhost":"/","user":"external"}])");
   CHECK(has_problem(survey, "nodes are down: r@gone"));
   CHECK(has_problem(survey, "cannot be counted or moved: 'q'"));
+  CHECK_FALSE(has_problem(survey, "were not checked: 'a'"));
+  survey.overview["disable_stats"] = true;
   CHECK(has_problem(survey, "were not checked: 'a'"));
   CHECK(has_problem(survey, "another backend: 'a'"));
 }
