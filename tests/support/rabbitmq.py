@@ -91,9 +91,7 @@ class RabbitMQ:
             try:
                 status, overview = request(self.http_port, "overview", host=self.address)
                 # It accepts clients a moment before it lists its listeners, which a migration needs.
-                return (
-                    status == 200 and any(one["protocol"] == "amqp" for one in overview["listeners"]) and self.connect()
-                )
+                return status == 200 and is_listening(overview) and self.connect()
             except OSError:
                 return False
 
@@ -105,15 +103,26 @@ class RabbitMQ:
         self.cluster.sockets.append(connection.socket)
         return connection.open(**open_arguments)
 
-    def crash_and_restart(self):
+    def crash(self):
         kill_with_children(self.processes.pop())
+
+    def restart(self):
         self.processes.append(self.run("rabbitmq-server"))
         self.await_serving()
+
+    def crash_and_restart(self):
+        self.crash()
+        self.restart()
 
     def end(self):
         """Kills the node at once; nobody needs its data."""
         for process in reversed(self.processes):
             kill_with_children(process)
+
+
+def is_listening(overview):
+    """Without statistics, RabbitMQ never lists its listeners."""
+    return overview.get("disable_stats") or any(one["protocol"] == "amqp" for one in overview["listeners"])
 
 
 def kill_with_children(process):

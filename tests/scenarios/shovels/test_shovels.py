@@ -181,6 +181,23 @@ def test_links_start_from_a_definitions_file(cluster):
     node.ctl("import_definitions", file, exit_code=65, output="amqp10 is not supported")
 
 
+def test_a_migration_waits_for_the_queues_of_a_node_that_is_down(cluster):
+    """A bad address prevents the start, an unavailable queue prevents the end, and --force says what it leaves behind."""
+    first, second, _ = operated(cluster, ("a", "b", "c"), host="localhost")
+    new = cluster.node("new").start()
+    fill(second, "q", 1)
+    second.kill()
+    wait_for(lambda: first.running() == "ac")
+    command = "migrate", "--from", f"http://guest:guest@localhost:{first.http_port}"
+    new.ctl(*command, "--amqp", "localhost", exit_code=69, output="Nothing was changed")
+    assert new.queues() == []
+    new.ctl(*command, "--check", exit_code=65, output="cannot be counted or moved: 'q'")
+    new.ctl(*command, "--no-wait", output="its length is unknown")
+    command += "--finish", "--timeout", "1"
+    new.ctl(*command, exit_code=69, output="Unfinished queues: 1")
+    assert "can be stopped" not in new.ctl(*command, "--force", output="Nodes that are down: 1")
+
+
 def test_a_migration_starts_and_ends_only_when_that_is_safe(cluster):
     """Queues that differ prevent the start, delayed messages prevent the end, and --cancel includes vhosts without
     queues."""
