@@ -6,7 +6,8 @@
 #include <string_view>
 #include <utility>
 
-#include "base/hash.hpp"
+#include "base/bytes.hpp"
+#include "base/sha256.hpp"
 #include "broker/catalog/checks.hpp"
 #include "broker/queue/arguments.hpp"
 #include "manage/definitions/export.hpp"
@@ -34,16 +35,21 @@ std::string describe_row(std::string_view list, const JsonMap& row) {
   return {};
 }
 
+// Digests are stored, so they cannot depend on a key of this process.
+std::uint64_t digest_of(std::string_view kind, std::string_view text) {
+  return load_big<std::uint64_t>(reinterpret_cast<const char*>(sha256({kind, ":", text}).data()));
+}
+
 std::uint64_t name_digest(std::string_view list, const JsonMap& row) {
-  return broker::hash_text(describe_row(list, row));
+  return digest_of("name", describe_row(list, row));
 }
 
 std::uint64_t content_digest(std::string_view list, const JsonMap& row) {
-  return broker::hash_text(to_json(row), broker::hash_text(list));
+  return digest_of(list, to_json(row));
 }
 
 std::uint64_t password_digest(const broker::UserDefinition& user) {
-  return broker::hash_text(user.password_hash, broker::hash_text(user.name));
+  return digest_of(user.password_hash, user.name);
 }
 
 bool has(const Digests& digests, std::uint64_t digest) { return std::ranges::binary_search(digests, digest); }
@@ -193,7 +199,7 @@ void find_undone_user_changes(const Catalog& loser, const Catalog& winner, const
   winner.for_each_user([&](const broker::UserDefinition& user) {
     const broker::UserDefinition* own = loser.find_user(user.name);
     const std::string name = describe_row("users", {{"name", user.name}});
-    if (own == nullptr && (baseline == nullptr || has(baseline->digests, broker::hash_text(name))))
+    if (own == nullptr && (baseline == nullptr || has(baseline->digests, digest_of("name", name))))
       add_undone(found, fmt::format("{}deletion of {}", maybe, name));
     if (own != nullptr && own->password_hash != user.password_hash &&
         (baseline == nullptr || !has(baseline->digests, password_digest(*own))))

@@ -35,7 +35,10 @@ export const badge = (label, tone = "") => m("span.badge", { class: tone }, text
 /** @param {string} colour */
 export const swatch = (colour) => m("svg[width=10][height=10][aria-hidden=true]", m("rect[width=10][height=10]", { fill: colour }));
 
-/** Whether no heartbeats arrive from the node. @param {{state: string}} member */
+/**
+ * Whether no heartbeats arrive from the node.
+ * @param {{state: string}} member
+ */
 export const isAbsent = ({ state }) => state === "down" || state === "unresponsive";
 
 /** @param {string} value */
