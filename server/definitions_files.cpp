@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <iterator>
 #include <memory>
 #include <system_error>
@@ -12,6 +11,7 @@
 
 #include "base/base64.hpp"
 #include "base/password.hpp"
+#include "base/text/user_text.hpp"
 #include "manage/protocol/limits.hpp"
 #include "manage/secret/random.hpp"
 #include "server/admin/admin_gateway.hpp"
@@ -63,17 +63,12 @@ Result<std::vector<manage::DefinitionsFile>, std::string> read_definitions_files
     paths.emplace_back(path);
   }
   std::vector<manage::DefinitionsFile> files;
-  for (const fs::path& one : paths) {
-    const std::uintmax_t bytes = error ? 0 : fs::file_size(one, error);
-    if (error) break;
-    if (bytes > manage::limits::kDefinitionsBytesMax)
-      return fmt::format("definitions file {} is larger than the limit of {} bytes", one.string(),
-                         manage::limits::kDefinitionsBytesMax);
-    std::ifstream file(one, std::ios::binary);
-    if (!file) return fmt::format("definitions file {} cannot be read", one.string());
-    files.push_back({one.string(), std::string(std::istreambuf_iterator<char>(file), {})});
-  }
   if (error) return fmt::format("definitions {} cannot be read: {}", path, error.message());
+  for (const fs::path& one : paths) {
+    FileContent text = read_user_text(one.string(), manage::limits::kDefinitionsBytesMax);
+    if (!text) return "definitions file: " + text.error().text;
+    files.push_back({one.string(), *std::move(text)});
+  }
   return files;
 }
 

@@ -9,9 +9,6 @@
 #include <cstring>
 #include <exception>
 #include <filesystem>
-#include <fstream>
-#include <optional>
-#include <sstream>
 #include <string>
 #include <vector>
 
@@ -32,14 +29,8 @@ namespace {
 constexpr int kUsage = 64;
 constexpr int kUnavailable = 69;
 
-std::optional<std::string> read_file(const std::string& path) {
-  std::ifstream file(path);
-  std::error_code ignored;
-  // A container gets a folder in place of a mounted file that does not exist.
-  if (!file || std::filesystem::is_directory(path, ignored)) return std::nullopt;
-  std::ostringstream text;
-  text << file.rdbuf();
-  return text.str();
+warren::FileContent read_file(const std::string& path) {
+  return warren::read_file_bytes(path, warren::kSettingsFileBytesMax);
 }
 
 std::vector<std::string> list_folder(const std::string& path) {

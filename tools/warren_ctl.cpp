@@ -9,9 +9,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <exception>
-#include <fstream>
 #include <iostream>
-#include <iterator>
 #include <memory>
 #include <optional>
 #include <string>
@@ -49,20 +47,10 @@ std::optional<std::string> read_password() {
     fmt::print(stderr, "Password: ");
   }
   std::string line;
-  std::getline(std::cin, line);
+  for (char letter = 0; line.size() <= warren::kSettingsFileBytesMax && std::cin.get(letter) && letter != '\n';)
+    line += letter;
   if (is_terminal) ::tcsetattr(STDIN_FILENO, TCSANOW, &usual);
   return line.empty() ? std::nullopt : std::optional(std::move(line));
-}
-
-std::optional<std::string> read_file(const std::string& path) {
-  // A folder can be opened, and only reading it fails.
-  if (struct stat about{}; ::stat(path.c_str(), &about) == 0 && S_ISDIR(about.st_mode)) return std::nullopt;
-  std::ifstream file;
-  if (path != "-") file.open(path, std::ios::binary);
-  std::istream& source = path == "-" ? std::cin : file;
-  std::string text{std::istreambuf_iterator<char>(source), {}};
-  if (path != "-" && !file.is_open()) return std::nullopt;
-  return source.bad() ? std::nullopt : std::optional(std::move(text));
 }
 
 // Definitions contain password hashes and credentials, so only the owner may read the file, also if it existed.
@@ -134,7 +122,7 @@ int main(int argc, char** argv) {
       .read_password = read_password,
       .open = open_node,
       .open_url = [](const warren::ctl::NodeUrl& url) { return std::make_unique<warren::ctl::HttpNodeClient>(url); },
-      .read_file = read_file,
+      .read_file = warren::read_file_bytes,
       .write_file = write_file,
       .plugins_file = warren::ctl::plugins_file(environment),
       .try_connection = warren::ctl::try_connection,

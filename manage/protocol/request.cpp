@@ -19,7 +19,7 @@ std::size_t request_bytes_max(std::string_view line) {
       line.starts_with(R"({"operation":"import_definitions")") || line.starts_with(R"({"operation":"set_config")") ||
       line.starts_with(R"({"operation":"import_configs")") || line.starts_with(R"({"operation":"check_definitions")") ||
       line.starts_with(R"({"operation":"restore_messages")");
-  return has_file ? limits::kDefinitionsBytesMax : limits::kRequestBytesMax;
+  return has_file ? limits::kFileRequestBytesMax : limits::kRequestBytesMax;
 }
 
 Result<OperationRequest, std::string> decode_request(std::string_view line) {

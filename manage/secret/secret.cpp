@@ -17,6 +17,7 @@
 
 #include "base/bytes.hpp"
 #include "base/check.hpp"
+#include "base/text/user_text.hpp"
 #include "manage/secret/random.hpp"
 
 namespace warren::manage {
@@ -71,7 +72,9 @@ Result<ClusterSecrets, ErrorText> read_secrets(const std::string& path, int desc
   if (bytes < 0) return file_error("read", path);
   if (static_cast<std::size_t>(bytes) > kFileBytesMax)
     return fmt::format("the cluster secret file {} is larger than {} bytes", path, kFileBytesMax);
-  return parse_secrets("the cluster secret file " + path, {text.data(), static_cast<std::size_t>(bytes)});
+  const FileContent secrets = to_user_text(std::string(text.data(), static_cast<std::size_t>(bytes)), path);
+  if (!secrets) return "the cluster secret file " + secrets.error().text;
+  return parse_secrets("the cluster secret file " + path, *secrets);
 }
 
 std::string hmac_sha256(std::string_view key, std::string_view text) {

@@ -4,11 +4,10 @@
 
 #include <boost/asio/post.hpp>
 #include <chrono>
-#include <fstream>
-#include <sstream>
 #include <stdexcept>
 #include <utility>
 
+#include "base/text/user_text.hpp"
 #include "server/clocks.hpp"
 
 namespace warren::server {
@@ -18,12 +17,10 @@ using access::BackendReply;
 
 // advanced.config can have the key itself.
 logins::SigningKey read_signing_key(const std::string& id, std::string_view value) {
-  std::ostringstream text;
-  if (value.starts_with('{') || value.find("-----BEGIN") != value.npos)
-    text << value;
-  else if (!(text << std::ifstream(std::string(value)).rdbuf()))
-    throw std::runtime_error(fmt::format("auth_oauth2.signing_keys.{}: cannot read the file {}", id, value));
-  Result<logins::SigningKey, std::string> key = logins::SigningKey::from_text(text.view());
+  const bool is_key = value.starts_with('{') || value.find("-----BEGIN") != value.npos;
+  const FileContent text = is_key ? FileContent(std::string(value)) : read_user_text(std::string(value), kSettingsFileBytesMax);
+  if (!text) throw std::runtime_error(fmt::format("auth_oauth2.signing_keys.{}: {}", id, text.error().text));
+  Result<logins::SigningKey, std::string> key = logins::SigningKey::from_text(*text);
   if (!key) throw std::runtime_error(fmt::format("auth_oauth2.signing_keys.{}: {}", id, key.error()));
   return std::move(*key);
 }

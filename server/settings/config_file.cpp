@@ -51,7 +51,6 @@ class ConfigReader {
   ConfigReader(const SettingsSource& source, Assignments& out) : source_(source), out_(out) {}
 
   void read(const std::string& file, std::string_view text) {
-    text = without_byte_order_mark(text);
     const std::size_t first = text.find_first_not_of(" \t\r\n");
     if (first == std::string_view::npos) return;
     if (text[first] == '[' || text[first] == '%') return assign_terms(file, text, out_);
@@ -84,10 +83,10 @@ class ConfigReader {
       if (is_open(path) || open_files_.size() == kOpenFilesMax)
         out_.add_error(place, fmt::format("{} includes itself, or includes are nested more than {} levels deep", path,
                                           kOpenFilesMax));
-      else if (const std::optional<std::string> text = source_.read_file(path))
+      else if (const FileContent text = source_.read_text(path))
         read(path, *text);
       else
-        out_.add_error(place, fmt::format("cannot read the included file {}", path));
+        out_.add_error(place, text.error().text);
     }
   }
 

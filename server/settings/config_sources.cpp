@@ -3,7 +3,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 
 #include "manage/protocol/plugins.hpp"
@@ -48,6 +47,16 @@ std::vector<std::string> overlay_paths(const SettingsSource& source, Environment
   return paths;
 }
 
+bool is_missing(const FileContent& text) { return !text && text.error().kind == FileError::Kind::missing; }
+
+Result<Done, std::string> read_variables(const std::string& path, Environment& environment, Settings& settings) {
+  const FileContent text = environment.source().read_text(path);
+  if (text) return environment.read_file(*text, path, settings.notices);
+  if (!is_missing(text)) return text.error().text;
+  if (!environment.value("CONF_ENV_FILE").empty()) add_missing_file_notice("CONF_ENV_FILE", path, settings);
+  return Done{};
+}
+
 void check_plugin(std::string_view plugin, std::string_view place, Settings& settings) {
   if (std::ranges::find(manage::kBuiltInPlugins, plugin) == std::end(manage::kBuiltInPlugins))
     settings.notices.push_back(fmt::format("{}: {} has no effect: Warren does not support this plugin", place, plugin));
@@ -55,16 +64,12 @@ void check_plugin(std::string_view plugin, std::string_view place, Settings& set
 
 }  // namespace
 
-Environment read_environment(const SettingsSource& source, Settings& settings) {
+Result<Environment, std::string> read_environment(const SettingsSource& source, Settings& settings) {
   Environment environment(source);
   if (settings.config_file.empty()) settings.config_file = environment.value("CONFIG_FILE");
   const std::string path = companion_path(environment, "CONF_ENV_FILE", "rabbitmq-env.conf", settings);
-  if (const std::optional<std::string> text = path.empty() ? std::nullopt : source.read_file(path))
-    environment.read_file(without_byte_order_mark(*text), path, settings.notices);
-  else if (!path.empty() && source.has_file(path))
-    settings.notices.push_back(path + " has no effect: it cannot be read");
-  else if (!environment.value("CONF_ENV_FILE").empty())
-    add_missing_file_notice("CONF_ENV_FILE", path, settings);
+  if (!path.empty())
+    if (const auto read = read_variables(path, environment, settings); !read) return read.error();
   if (const std::string named = environment.value("CONFIG_FILE"); settings.config_file.empty())
     settings.config_file = named;
   else if (!named.empty() && std::ranges::count(main_paths(named), settings.config_file) == 0)
@@ -88,10 +93,10 @@ Result<std::vector<ConfigFile>, std::string> read_config_files(const SettingsSou
   const auto is_read = [&](const std::string& path) { return std::ranges::count(files, path, &ConfigFile::name) != 0; };
   for (const std::string& path : paths) {
     if (is_read(path)) continue;
-    if (std::optional<std::string> text = source.read_file(path))
+    if (FileContent text = source.read_text(path))
       files.push_back({path, *std::move(text)});
-    else if (has_config_suffix(path) && source.has_file(path))
-      return fmt::format("cannot read the configuration file {}", path);
+    else if (!is_missing(text) && (has_config_suffix(path) || text.error().kind != FileError::Kind::unreadable))
+      return text.error().text;
   }
   const auto main_path = std::ranges::find_if(mains, is_read);
   if (!mains.empty() && main_path == mains.end() && overlays.empty())
@@ -114,10 +119,10 @@ void check_plugins(const SettingsSource& source, Environment& environment, Setti
   }
   const std::string path = companion_path(environment, "ENABLED_PLUGINS_FILE", "enabled_plugins", settings);
   if (path.empty()) return;
-  const std::optional<std::string> text = source.read_file(path);
-  if (!text && source.has_file(path)) settings.notices.push_back(path + " has no effect: it cannot be read");
-  if (!text) return;
-  const Result<erlang::Term, erlang::SyntaxError> plugins = erlang::parse_list_file(without_byte_order_mark(*text));
+  const FileContent text = source.read_text(path);
+  if (is_missing(text)) return;
+  if (!text) return settings.notices.push_back(text.error().text + "; the file has no effect");
+  const Result<erlang::Term, erlang::SyntaxError> plugins = erlang::parse_list_file(*text);
   if (!plugins)
     return settings.notices.push_back(
         fmt::format("{}:{}: the file has no effect: {}", path, plugins.error().line, plugins.error().why));

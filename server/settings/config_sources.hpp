@@ -10,8 +10,9 @@
 
 namespace warren::server {
 
-// Reads the environment and rabbitmq-env.conf, which may set Settings::config_file.
-Environment read_environment(const SettingsSource& source, Settings& settings);
+// Reads the environment and rabbitmq-env.conf, which may set Settings::config_file. Returns an error if that file
+// exists, but cannot be read or applied safely.
+Result<Environment, std::string> read_environment(const SettingsSource& source, Settings& settings);
 
 // Returns the main file, conf.d, rabbitmq.config, advanced.config and the arguments for Erlang, in the order of rising
 // precedence. Completes the suffix of Settings::config_file. Returns an error for a file that cannot be read.

@@ -16,6 +16,12 @@ namespace {
 
 constexpr std::string_view kVariablePrefix = "RABBITMQ_";
 
+// Without one of these, the node might start with guest/guest, or listen on every address.
+constexpr std::string_view kSecurityVariables[] = {
+    "DEFAULT_USER", "DEFAULT_USER_FILE", "DEFAULT_PASS", "DEFAULT_PASS_FILE", "USERNAME", "PASSWORD",
+    "PASSWORD_FILE", "ERLANG_COOKIE", "ERLANG_COOKIE_FILE", "ERL_COOKIE", "ERL_COOKIE_FILE", "NODE_IP_ADDRESS",
+    "CONFIG_FILE", "CONFIG_FILES", "ADVANCED_CONFIG_FILE", "LOAD_DEFINITIONS", "DEFINITIONS_FILE"};
+
 struct VariableRow {
   std::string_view name;
   bool (*parse)(const ValueText& value, Settings& settings);
@@ -78,7 +84,8 @@ manage::Platform platform_of(const SettingsSource& source) {
   using Kind = manage::Platform::Kind;
   if (variable("WARREN_PLATFORM") != "container") {
     if (variable("NOTIFY_SOCKET").empty()) return {Kind::process};
-    return manage::service_platform(source.read_file("/proc/self/cgroup").value_or(""));
+    const FileContent groups = source.read_file("/proc/self/cgroup");
+    return manage::service_platform(groups ? *groups : "");
   }
   if (variable("KUBERNETES_SERVICE_HOST").empty()) return {Kind::container};
   return {Kind::pod, variable("POD_NAMESPACE")};
@@ -151,7 +158,7 @@ std::string_view reason_against_variable(std::string_view name) {
 
 }  // namespace
 
-void Environment::read_file(std::string_view text, std::string_view file_name, std::vector<std::string>& notices) {
+Result<Done, std::string> Environment::read_file(std::string_view text, std::string_view file_name, std::vector<std::string>& notices) {
   const auto get = [this](const std::string& name) -> std::optional<std::string> {
     used_.insert(name);
     if (const auto found = from_file_.find(name); found != from_file_.end()) return found->second.value;
@@ -162,12 +169,20 @@ void Environment::read_file(std::string_view text, std::string_view file_name, s
     used_.erase(name);
     from_file_[name] = {std::move(value), fmt::format("{}:{}", file_name, line)};
   };
+  std::map<std::string, int, std::less<>> skipped;  // the lines of assignments without effect
   const auto skip = [&](const std::string& name, int line) {
-    skipped_[name.substr(name.starts_with(kVariablePrefix) ? kVariablePrefix.size() : 0)] =
-        fmt::format("{}:{}", file_name, line);
+    skipped[name.substr(name.starts_with(kVariablePrefix) ? kVariablePrefix.size() : 0)] = line;
   };
-  for (const std::string& notice : read_shell_file(text, {get, set, skip}))
-    notices.push_back(fmt::format("{}:{}", file_name, notice));
+  const Result<std::vector<std::string>, std::string> read = read_shell_file(text, {get, set, skip});
+  if (!read) return fmt::format("{}:{}", file_name, read.error());
+  for (const std::string& notice : *read) notices.push_back(fmt::format("{}:{}", file_name, notice));
+  for (const std::string_view name : kSecurityVariables) {
+    const char* const overriding = source_.environment(fmt::format("{}{}", kVariablePrefix, name).c_str());
+    if (const auto found = skipped.find(name); found != skipped.end() && (overriding == nullptr || *overriding == '\0'))
+      return fmt::format("{}:{}: {} cannot be applied: write a literal value in single quotes, without shell commands",
+                         file_name, found->second, name);
+  }
+  return Done{};
 }
 
 std::string Environment::value(std::string_view name) {
@@ -191,16 +206,12 @@ Result<Secret, std::string> Environment::secret(std::string_view name) {
   const std::string path = value(fmt::format("{}_FILE", name));
   if (!given.empty() && !path.empty()) return fmt::format("{0}{1} and {0}{1}_FILE are both set", kVariablePrefix, name);
   if (!given.empty()) return given;
-  if (const auto skipped = skipped_.find(std::string(name)); skipped != skipped_.end() && path.empty())
-    return fmt::format("{}: {} cannot be applied: write a literal value in single quotes, without shell commands",
-                       skipped->second, name);
   if (path.empty()) return Secret();
-  std::string text = source_.read_file(path).value_or("");
-  text.erase(text.find_last_not_of("\r\n") + 1);
-  if (text.empty())
-    return fmt::format("{}{}_FILE: {} is empty, or is not readable by the user that the node runs as", kVariablePrefix,
-                       name, path);
-  return Secret(std::move(text));
+  FileContent text = source_.read_text(path);
+  if (!text) return fmt::format("{}{}_FILE: {}", kVariablePrefix, name, text.error().text);
+  text->erase(text->find_last_not_of('\n') + 1);
+  if (text->empty()) return fmt::format("{}{}_FILE: {} is empty", kVariablePrefix, name, path);
+  return Secret(*std::move(text));
 }
 
 bool Environment::is_used(std::string_view name) const {

@@ -165,7 +165,9 @@ std::string complete(Settings& settings) {
 
 // Applies the environment and the files. Continues after an invalid value, to report all of them.
 std::vector<std::string> apply_sources(const SettingsSource& source, Settings& settings) {
-  Environment environment = read_environment(source, settings);
+  Result<Environment, std::string> variables = read_environment(source, settings);
+  if (!variables) return {variables.error()};
+  Environment& environment = *variables;
   std::vector<std::string> errors{environment.apply_defaults(settings)};
   const Result<std::vector<ConfigFile>, std::string> files = read_config_files(source, environment, settings);
   if (!files) return {files.error()};

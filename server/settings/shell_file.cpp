@@ -14,9 +14,12 @@ class ShellReader {
  public:
   ShellReader(std::string_view text, const ShellVariables& variables) : rest_(text), variables_(variables) {}
 
-  std::vector<std::string> read() && {
-    while (skip_blanks(), !rest_.empty())
+  Result<std::vector<std::string>, std::string> read() && {
+    while (skip_blanks(), !rest_.empty()) {
+      const int line = line_;
       if (!accept("\n") && !accept(";")) read_statement();
+      if (unclosed_ != 0) return fmt::format("{}: the closing {} is missing", line, unclosed_);
+    }
     return std::move(notices_);
   }
 
@@ -37,7 +40,7 @@ class ShellReader {
   // Also takes `end`, but does not return it.
   std::string_view take_until(char end) {
     const std::string_view taken = take(rest_.find(end));
-    take(1);
+    if (take(1).empty()) unclosed_ = end;
     return taken;
   }
   std::string take_name() {
@@ -70,6 +73,8 @@ class ShellReader {
     }
     for (const auto& one : assigned)
       if (!obstacle_.empty()) variables_.skip(one.first, line);
+    // As in NAME = value.
+    if (!obstacle_.empty()) variables_.skip(first_name, line);
     if (!obstacle_.empty())
       return notices_.push_back(
           fmt::format("{}: {} has no effect: {}", line, first_name.empty() ? "this line" : first_name, obstacle_));
@@ -93,7 +98,7 @@ class ShellReader {
       } else
         word += letter == '$' ? take_expansion() : std::string(1, letter);
     }
-    if (is_quoted) obstacle_ = "a closing quotation mark is missing";
+    if (is_quoted) unclosed_ = '"';
     return word;
   }
 
@@ -105,7 +110,9 @@ class ShellReader {
   // Begins after the dollar sign.
   std::string take_expansion() {
     if (accept("(")) {
-      for (int open = 1; open > 0 && !rest_.empty(); take(1)) open += (rest_[0] == '(') - (rest_[0] == ')');
+      int open = 1;
+      for (; open > 0 && !rest_.empty(); take(1)) open += (rest_[0] == '(') - (rest_[0] == ')');
+      if (open > 0) unclosed_ = ')';
       obstacle_ = kNoCommands;
       return "";
     }
@@ -128,12 +135,13 @@ class ShellReader {
   int line_ = 1;
   std::string assigned_name_;  // of the word that is being read
   std::string obstacle_;       // why the statement that is being read has no effect; empty: it has
+  char unclosed_ = 0;          // a closing character that the rest of the file lacks
   std::vector<std::string> notices_;
 };
 
 }  // namespace
 
-std::vector<std::string> read_shell_file(std::string_view text, const ShellVariables& variables) {
+Result<std::vector<std::string>, std::string> read_shell_file(std::string_view text, const ShellVariables& variables) {
   return ShellReader(text, variables).read();
 }
 

@@ -7,6 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "base/result.hpp"
+
 namespace warren::server {
 
 struct ShellVariables {
@@ -17,7 +19,8 @@ struct ShellVariables {
 };
 
 // Knows quotes, backslashes, comments, "export", $NAME, ${NAME} and ${NAME:-default}. Any other statement has no
-// effect. Returns a notice for each of those, which begins with the number of its line and has no value.
-std::vector<std::string> read_shell_file(std::string_view text, const ShellVariables& variables);
+// effect. Returns a notice for each of those, which begins with the number of its line and has no value. A quote
+// or bracket that is never closed would swallow the following lines, and gives an error of the same form.
+Result<std::vector<std::string>, std::string> read_shell_file(std::string_view text, const ShellVariables& variables);
 
 }  // namespace warren::server

@@ -2,18 +2,19 @@
 #pragma once
 
 #include <functional>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include "base/text/user_text.hpp"
 
 namespace warren::server {
 
 // By default there are no files and no variables.
 struct SettingsSource {
-  // Returns nothing if the file cannot be read.
-  std::function<std::optional<std::string>(const std::string& path)> read_file = [](const std::string&) {
-    return std::optional<std::string>();
+  // Returns the bytes of a file; see read_text().
+  std::function<FileContent(const std::string& path)> read_file = [](const std::string& path) -> FileContent {
+    return FileError{FileError::Kind::missing, "cannot read " + path};
   };
   // Returns the paths of the files in a folder; none if there is no such folder.
   std::function<std::vector<std::string>(const std::string& path)> list_folder = [](const std::string&) {
@@ -26,8 +27,9 @@ struct SettingsSource {
 
   // Returns the paths that match, sorted. Only the last part of the pattern may have wildcards.
   std::vector<std::string> matching_files(const std::string& pattern) const;
-  // True also if the file cannot be read.
+  // True also for a directory, and for a file that cannot be read.
   bool has_file(const std::string& path) const;
+  FileContent read_text(const std::string& path) const { return to_user_text(read_file(path), path); }
 };
 
 // Returns the path of a file in the folder of another one. An absolute name stays as it is.

@@ -34,11 +34,6 @@ std::string_view trimmed(std::string_view text) {
   return text.substr(first, text.find_last_not_of(kBlanks) + 1 - first);
 }
 
-std::string_view without_byte_order_mark(std::string_view text) {
-  constexpr std::string_view kMark = "\xEF\xBB\xBF";
-  return text.substr(text.starts_with(kMark) ? kMark.size() : 0);
-}
-
 bool is_one_of(const ValueText& value, const std::vector<std::string_view>& words) {
   if (std::ranges::find(words, value.text) != words.end()) return true;
   std::string list;

@@ -28,8 +28,7 @@ inline constexpr std::uint64_t kSizeBytesMax = std::numeric_limits<std::int64_t>
 
 // Returns the text without blanks around it.
 std::string_view trimmed(std::string_view text);
-// Editors of Windows begin a file with one.
-std::string_view without_byte_order_mark(std::string_view text);
+
 
 // Returns "from 1 to 10" or "of at least 1". A maximum that only prevents an overflow is mentioned only if the value
 // has exceeded it.

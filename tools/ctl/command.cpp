@@ -145,10 +145,10 @@ void CommandRun::accept_incomplete(manage::AdminResult& result) {
 
 void CommandRun::print_warnings(JsonValue& result) {
   const JsonMap* map = result.if_object();
-  if (map == nullptr || map->size() != 1 || !map->contains(manage::kWarnings)) return;
+  if (map == nullptr || !map->contains(manage::kWarnings)) return;
   for (const JsonValue& warning : list_of(*map, manage::kWarnings))
     environment_.err(fmt::format("Warning: {}\n", cell(warning)));
-  result = JsonValue();
+  if (map->size() == 1) result = JsonValue();
 }
 
 void CommandRun::print_banner() {

@@ -2,11 +2,26 @@
 #include <fmt/core.h>
 
 #include "base/base64.hpp"
-#include "base/text/utf8.hpp"
+#include "manage/protocol/limits.hpp"
 #include "tools/ctl/command.hpp"
 #include "tools/ctl/restore/restore.hpp"
 
 namespace warren::ctl {
+namespace {
+
+using manage::limits::kDefinitionsBytesMax;
+
+manage::AdminError file_error(const FileContent& file) { return {file.error().text, manage::kDataError, "bad_file", {}}; }
+
+// Returns a line such as "Created queues: 2, bindings: 1", or nothing if there are no counts.
+std::string counts_line(std::string_view label, const JsonMap& counts) {
+  std::string line;
+  for (const auto& [kind, count] : counts)
+    line += fmt::format("{} {}: {}", line.empty() ? label : ",", std::string_view(kind), to_json(count));
+  return line;
+}
+
+}  // namespace
 
 int CommandRun::export_definitions() {
   JsonMap arguments = invocation_.arguments;
@@ -34,42 +49,48 @@ int CommandRun::import_definitions() {
   const bool from_file = !file.empty() && file != "-";
   print_progress(from_file ? fmt::format("Importing definitions in JSON from a file at \"{}\" ...", file)
                            : "Importing definitions in JSON from standard input ...");
-  const std::optional<std::string> text = environment_.read_file(from_file ? file : "-");
-  if (!text) return print_error(fmt::format("Error:\ncannot read file '{}'", file), manage::kDataError);
+  const FileContent text = environment_.read_text(from_file ? file : "-", kDefinitionsBytesMax);
+  if (!text) return print_error(file_error(text));
   arguments["definitions"] = *text;
   show_waiting(fmt::format("Importing {} bytes of definitions", text->size()));
   auto answer = client_.send_request({"import_definitions", std::move(arguments)}, timeout_ms());
   if (!answer) return print_error(answer.error());
   if (!*answer) return print_error(answer->error());
+  const JsonValue report = **answer;
   print_warnings(**answer);
+  if (!report.is_object()) return manage::kOk;
+  if (invocation_.common.format == Format::json) print(report);
+  for (const auto& [key, label] : {std::pair{"created", "Created"}, std::pair{"existing", "Already existing"}})
+    if (const std::string line = counts_line(label, map_of(report.get_object(), key)); !line.empty())
+      print_progress(line);
   return manage::kOk;
 }
 
 int CommandRun::check_definitions() {
   const std::string file(text_of(invocation_.arguments, "definitions"));
-  const std::optional<std::string> text = environment_.read_file(file.empty() ? "-" : file);
-  if (!text) return print_error(fmt::format("Error:\ncannot read file '{}'", file), manage::kDataError);
+  const FileContent text = environment_.read_text(file.empty() ? "-" : file, kDefinitionsBytesMax);
+  if (!text) return print_error(file_error(text));
   return request_and_print({{"definitions", *text}});
 }
 
 int CommandRun::set_config() {
   JsonMap arguments = invocation_.arguments;
   if (!arguments.contains("content") || text_of(arguments, "content") == "-") {
-    const std::optional<std::string> text = environment_.read_file("-");
-    if (!text) return print_error("Error:\ncannot read standard input", manage::kDataError);
-    arguments["content"] = *text;
+    const FileContent bytes = environment_.read_file("-", kDefinitionsBytesMax);
+    if (!bytes) return print_error(file_error(bytes));
+    arguments["content"] = *bytes;
   }
-  // The JSON of the request would replace invalid bytes, and the node would store another text.
-  if (!is_utf8(text_of(arguments, "content")))
-    return print_error(manage::AdminError{"the content must be UTF-8", manage::kDataError, "bad_argument", {}});
+  // Applications get the content with its own line ends. But the JSON of the request would replace invalid bytes.
+  if (const FileContent text = to_user_text(std::string(text_of(arguments, "content")), "the content"); !text)
+    return print_error(file_error(text));
   return request_and_print(std::move(arguments));
 }
 
 int CommandRun::import_configs() {
   JsonMap arguments = invocation_.arguments;
   const std::string file(text_of(arguments, "archive"));
-  const std::optional<std::string> zip = environment_.read_file(file);
-  if (!zip) return print_error(fmt::format("Error:\ncannot read file '{}'", file), manage::kDataError);
+  const FileContent zip = environment_.read_file(file, kDefinitionsBytesMax);
+  if (!zip) return print_error(file_error(zip));
   arguments["archive"] = encode_base64(*zip);
   show_waiting(fmt::format("Importing the configs in {}", file));
   auto answer = client_.send_request({"import_configs", std::move(arguments)}, timeout_ms());
@@ -107,7 +128,7 @@ int CommandRun::export_configs() {
 int CommandRun::backup() {
   const std::string folder(text_of(invocation_.arguments, "directory"));
   const bool is_on_this_host = client_.pid().has_value();
-  const auto sees_backup = [&] { return environment_.read_file(folder + "/manifest").has_value(); };
+  const auto sees_backup = [&] { return environment_.read_file(folder + "/manifest", kDefinitionsBytesMax).ok(); };
   if (is_on_this_host && sees_backup())
     return print_error(manage::AdminError{
         fmt::format("no backup was written: {} is not empty", folder), manage::kUnavailable, "backup_failed", {}});

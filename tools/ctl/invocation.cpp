@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/text/user_text.hpp"
 #include "tools/ctl/common_options.hpp"
 #include "tools/ctl/print/sizes.hpp"
 #include "tools/ctl/usage.hpp"
@@ -58,9 +59,10 @@ class CommandLineParser {
         invocation_.arguments[argument.name] = positional_[next++];
       } else if (argument.presence == Presence::required) {
         if (argument.name != "password") return invalid("not enough arguments.", manage::kUsage, true);
-        const std::optional<std::string> password = read_password();
-        if (!password) return invalid("not enough arguments: the password is missing", manage::kUsage, true);
-        invocation_.arguments[argument.name] = *password;
+        const FileContent text = to_user_text(read_password().value_or(""), kStandardInput);
+        if (!text) return invalid(text.error().text, manage::kDataError, false);
+        if (text->empty()) return invalid("not enough arguments: the password is missing", manage::kUsage, true);
+        invocation_.arguments[argument.name] = *text;
       }
     }
     if (next < positional_.size()) return invalid("too many arguments.", manage::kUsage, true);

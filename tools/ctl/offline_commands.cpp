@@ -80,8 +80,10 @@ TextOrError completion(const Invocation& invocation) {
 }
 
 std::string autocomplete(const Invocation& invocation, const ToolEnvironment& environment) {
-  if (flag_of(invocation.arguments, "line"))
-    return completion_candidates(environment.read_file("-").value_or(""), environment);
+  if (flag_of(invocation.arguments, "line")) {
+    const FileContent line = environment.read_text(std::string(kStandardInput));
+    return completion_candidates(line ? *line : "", environment);
+  }
   return commands_with_prefix(environment.program, text_of(invocation.arguments, "prefix"));
 }
 

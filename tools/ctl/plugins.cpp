@@ -46,10 +46,12 @@ class PluginCommand {
   PluginCommand(const Invocation& invocation, const ToolEnvironment& environment)
       : invocation_(invocation), environment_(environment) {
     for (const JsonValue& name : list_of(invocation.arguments, "plugins")) named_.emplace(*name.if_string());
-    enabled_ = read_names(environment.read_file(environment.plugins_file).value_or(""));
   }
 
   int run() {
+    const FileContent file = environment_.read_text(environment_.plugins_file);
+    if (!file && file.error().kind != FileError::Kind::missing) return fail(file.error().text, manage::kDataError);
+    if (file) enabled_ = read_names(*file);
     const std::string_view name = invocation_.operation->name;
     if (name == "list") return list();
     if (name == "directories") return directories();

@@ -4,11 +4,11 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/text/user_text.hpp"
 #include "tools/ctl/invocation.hpp"
 #include "tools/ctl/node/http_client.hpp"
 #include "tools/ctl/node/node_client.hpp"
@@ -24,8 +24,8 @@ struct ToolEnvironment {
   PasswordReader read_password;
   std::function<std::unique_ptr<NodeClient>(const CommonOptions&)> open;
   std::function<std::unique_ptr<NodeClient>(const NodeUrl&)> open_url;
-  // Returns the content of a file, or of standard input for "-"; nullopt: it cannot be read.
-  std::function<std::optional<std::string>(const std::string& path)> read_file = {};
+  // As read_file_bytes(). Text goes through read_text().
+  std::function<FileContent(const std::string& path, std::size_t bytes_max)> read_file = {};
   // Replaces a file. Returns false if that fails.
   std::function<bool(const std::string& path, std::string_view text)> write_file = {};
   std::string plugins_file = {};  // see plugins.hpp
@@ -38,6 +38,10 @@ struct ToolEnvironment {
   std::function<std::vector<std::string>()> local_nodes = {};
   // See possible_data_directories().
   std::function<std::vector<std::string>()> data_directories = {};
+
+  FileContent read_text(const std::string& path, std::size_t bytes_max = kSettingsFileBytesMax) const {
+    return to_user_text(read_file(path, bytes_max), path);
+  }
 };
 
 // Runs the command in the words after the program's name. Returns the exit code.

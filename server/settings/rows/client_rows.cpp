@@ -18,9 +18,11 @@ constexpr std::string_view kOrInfinity = ", or 'infinity'";
 
 // ---- authentication, and the first user ----
 
-// A value other than true and false names the user.
+// In a numbered list, the value names the user.
 bool parse_loopback_user(const SettingValue& value, Settings& settings) {
   std::set<std::string>& users = settings.session.logins.loopback_users;
+  const bool is_numbered = value.item.find_first_not_of("0123456789") == value.item.npos;
+  if (!is_numbered && !is_one_of(value, {"true", "false"})) return false;
   if (value.first) users.clear();
   if (value.text != "false") users.emplace(value.text == "true" ? value.item : value.text);
   return !value.text.empty();

@@ -23,9 +23,11 @@ struct FakeHost {
   // Requires: this object outlives the result.
   SettingsSource source() const {
     SettingsSource source;
-    source.read_file = [this](const std::string& path) {
+    source.read_file = [this](const std::string& path) -> FileContent {
       const auto found = files.find(path);
-      return found == files.end() || found->second == kUnreadable ? std::nullopt : std::optional(found->second);
+      if (found == files.end()) return FileError{FileError::Kind::missing, "cannot read " + path};
+      if (found->second == kUnreadable) return FileError{FileError::Kind::unreadable, "cannot read " + path};
+      return found->second;
     };
     source.list_folder = [this](const std::string& path) {
       std::vector<std::string> paths;

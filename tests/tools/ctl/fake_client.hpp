@@ -95,9 +95,10 @@ inline ToolOutput run_arguments(FakeNode& node, const std::vector<std::string>& 
             node.url = url.user + " at " + url.host + ":" + std::to_string(url.port);
             return std::make_unique<FakeNodeClient>(node);
           },
-      .read_file = [&](const std::string& path) -> std::optional<std::string> {
+      .read_file = [&](const std::string& path, std::size_t) -> FileContent {
         const auto found = node.files.find(path);
-        return found == node.files.end() ? std::nullopt : std::optional(found->second);
+        if (found == node.files.end()) return FileError{FileError::Kind::missing, "cannot read " + path};
+        return found->second;
       },
       .write_file =
           [&](const std::string& path, std::string_view text) {

@@ -522,12 +522,11 @@ Result<NodeUrl, std::string> rabbit_url_in(const JsonMap& arguments, const ToolE
   Result<NodeUrl, std::string> url =
       read_rabbit_url(std::string(text_of(arguments, arguments.contains("to") ? "to" : "from")));
   if (!url) return url;
-  if (const std::string file(text_of(arguments, "password_file")); !file.empty()) {
-    const std::optional<std::string> text = environment.read_file(file);
-    if (!text) return fmt::format("--password-file: cannot read '{}'", file);
-    url->password = text->substr(0, text->find_first_of("\r\n"));
-  } else if (url->password.empty()) {
-    url->password = environment.read_password().value_or("");
+  if (const std::string file(text_of(arguments, "password_file")); !file.empty() || url->password.empty()) {
+    const FileContent text = file.empty() ? to_user_text(environment.read_password().value_or(""), kStandardInput)
+                                          : environment.read_text(file);
+    if (!text) return fmt::format("the password of user '{}': {}", url->user, text.error().text);
+    url->password = text->substr(0, text->find('\n'));
   }
   if (url->password.empty())
     return fmt::format("user '{}' needs a password: in the URL, from --password-file, or on standard input", url->user);

@@ -103,6 +103,11 @@ Result<AdminResult, ConnectError> SocketNodeClient::send_request(const manage::O
     if (auto answer = send_through_others(request, timeout_ms)) return *std::move(answer);
     if (port_ && find_closed_directory(directories_).empty()) return send_to_port(request, timeout_ms);
   }
+  std::string encoded = manage::encode_request(request);
+  // The node would close the connection before it has read the request.
+  if (const std::size_t limit = manage::request_bytes_max(encoded); encoded.size() > limit)
+    return AdminResult(manage::AdminError{fmt::format("the request is too long: the limit is {} bytes", limit), manage::kUsage, {}, {}});
+  encoded += '\n';
   const std::int64_t began_ms = now_ms();
   const std::int64_t until_ms = timeout_ms < 0 ? -1 : began_ms + timeout_ms;
   for (;;) {
@@ -112,7 +117,7 @@ Result<AdminResult, ConnectError> SocketNodeClient::send_request(const manage::O
     if (error == 0) {
       const bool late = now_ms() - began_ms >= kRestartWaitMax_ms || (until_ms >= 0 && now_ms() >= until_ms);
       std::optional<std::string> line;
-      if (send_all(socket.number(), manage::encode_request(request) + '\n')) {
+      if (send_all(socket.number(), encoded)) {
         auto read = read_line(*this, socket.number(), until_ms);
         if (!read) return std::move(read.error());
         line = *std::move(read);

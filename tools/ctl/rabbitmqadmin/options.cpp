@@ -197,6 +197,7 @@ Result<Settings, std::string> read_section(std::string_view file, std::string_vi
   Settings shared;
   Settings* current = nullptr;
   bool has_section = section == "default";
+  bool is_in_section = false;
   for (std::size_t number = 1; !file.empty(); ++number) {
     const std::size_t end = std::min(file.find('\n'), file.size() - 1) + 1;
     const std::string_view line = without_spaces(file.substr(0, file.find('\n')));
@@ -207,6 +208,10 @@ Result<Settings, std::string> read_section(std::string_view file, std::string_vi
       has_section = has_section || name == section;
       current = name == "DEFAULT" ? &shared : nullptr;
       if (name == section) current = &own;
+      is_in_section = true;
+      if (line.find(']') == line.npos) return fmt::format("line {}: the closing ] is missing", number);
+    } else if (!is_in_section) {
+      return fmt::format("line {}: a section such as [default] must come first", number);
     } else if (current != nullptr) {
       if (const Outcome added = add_setting(line, *current); !added)
         return fmt::format("line {}: {}", number, added.error());

@@ -8,6 +8,7 @@
 #include "base/base64.hpp"
 #include "base/text/json.hpp"
 #include "base/text/utf8.hpp"
+#include "manage/protocol/limits.hpp"
 #include "tools/ctl/rabbitmqadmin/help.hpp"
 #include "tools/ctl/rabbitmqadmin/listing.hpp"
 #include "tools/ctl/rabbitmqadmin/options.hpp"
@@ -34,10 +35,12 @@ Result<Options, std::string> load_options(Settings settings, const ToolEnvironme
   const bool is_named = settings.contains("config");
   if (!is_named && home == nullptr) return check_settings(settings);
   const std::string path = is_named ? settings["config"] : fmt::format("{}/.rabbitmqadmin.conf", home);
-  if (const std::optional<std::string> file = environment.read_file(path)) {
+  if (const FileContent file = environment.read_text(path)) {
     auto section = read_section(*file, settings.contains("node") ? settings["node"] : "default");
     if (!section) return fmt::format("{}: {}", path, section.error());
     settings.merge(*section);
+  } else if (file.error().kind != FileError::Kind::missing) {
+    return file.error().text;
   } else if (is_named || (settings.contains("node") && settings["node"] != "default")) {
     // Otherwise a command for another node would go to localhost.
     return fmt::format("cannot read the configuration file {}", path);
@@ -48,12 +51,13 @@ Result<Options, std::string> load_options(Settings settings, const ToolEnvironme
 TextOrFailure make_body(Plan& plan, const ToolEnvironment& environment) {
   const CommandRow& command = *plan.command;
   if (command.action == Action::import_file) {
-    if (std::optional<std::string> definitions = environment.read_file(plan.file)) return *std::move(definitions);
-    return failure(fmt::format("cannot read {}", plan.file));
+    FileContent definitions = environment.read_text(plan.file, manage::limits::kDefinitionsBytesMax);
+    if (!definitions) return failure(definitions.error().text);
+    return *std::move(definitions);
   }
   if (command.action == Action::publish && !plan.fields.contains("payload")) {
-    const std::optional<std::string> payload = environment.read_file("-");
-    if (!payload) return failure("cannot read the payload from standard input");
+    const FileContent payload = environment.read_file(std::string(kStandardInput), manage::limits::kDefinitionsBytesMax);
+    if (!payload) return failure(payload.error().text);
     set_payload(plan, *payload);
   }
   return command.method == HttpMethod::put || command.method == HttpMethod::post ? to_json(plan.fields) : "";
