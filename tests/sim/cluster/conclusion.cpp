@@ -1,6 +1,7 @@
 // The end of a run, without faults: the cluster must converge and have everything that it confirmed.
 #include <algorithm>
 
+#include "broker/catalog/assignment/partitions.hpp"
 #include "broker/catalog/codec/catalog_snapshot.hpp"
 #include "broker/queue/arguments.hpp"
 #include "tests/sim/cluster/swarm/features.hpp"
@@ -35,12 +36,22 @@ bool can_be_full(const broker::Catalog& catalog, const shard::DivergentQueue& fo
          (can_be_reached(settings.max_length) || can_be_reached(settings.max_length_bytes));
 }
 
-bool replays_to_full_queue(const shard::Shard& shard) {
-  bool is_rejected = false;
+// A forced node may still list an owner that was decommissioned and shut down meanwhile.
+bool has_absent_owner(const broker::Catalog& catalog, const shard::DivergentQueue& former) {
+  const broker::VhostDefinition* vhost = catalog.find_vhost(former.vhost);
+  const broker::QueueDefinition* queue =
+      vhost == nullptr ? nullptr : catalog.find_queue(vhost->id, former.definition.name);
+  return queue != nullptr &&
+         !catalog.node_running(broker::partition_at(catalog, *queue, former.definition.partitioning->number).owner);
+}
+
+bool replay_needs_users(const shard::Shard& shard) {
+  bool is_waiting = false;
   shard.queues().divergent().for_each([&](const shard::HeldMessages& held) {
-    is_rejected |= held.obstacle == manage::ReplayObstacle::rejected && can_be_full(shard.catalog(), held.queue);
+    is_waiting |= held.obstacle == manage::ReplayObstacle::rejected && can_be_full(shard.catalog(), held.queue);
+    is_waiting |= held.obstacle == manage::ReplayObstacle::owner_away && has_absent_owner(shard.catalog(), held.queue);
   });
-  return is_rejected;
+  return is_waiting;
 }
 
 }  // namespace
@@ -217,8 +228,8 @@ bool World::has_converged(std::string* why) const {
     if (!node.running || node.incarnation != member.identity.incarnation) return missing("does not count as running");
     for (const ShardThread& thread : member.threads) {
       if (broker::catalog_snapshot(thread.shard->catalog()) != bytes) return missing("has another catalog");
-      // A full queue needs consumers, which a swarm adds only later.
-      const bool awaits_consumers = swarm_ && replays_to_full_queue(*thread.shard);
+      // A full queue needs consumers, which a swarm adds only later. One whose node is gone needs an operator.
+      const bool awaits_consumers = swarm_ && replay_needs_users(*thread.shard);
       if (thread.shard->is_replaying() && !awaits_consumers) return missing("has divergent messages to replay");
     }
     if (!member.shard->serving() && !node.decommissioning) return missing("does not serve");

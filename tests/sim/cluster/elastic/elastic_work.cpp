@@ -243,6 +243,9 @@ void ElasticWork::check_end() {
     world_.run_until(world_.sim_.now + kStaysFor);
     if (world_.sim_.failed() || !world_.converge_or_recover()) return;
     const Places later = places();
+    // A node with a slow disk hands over its queues, whatever the planner wants.
+    catalog().for_each_node(
+        [this](const broker::NodeDefinition& node) { was_disturbed_ |= node.health != broker::NodeHealth::healthy; });
     if (was_disturbed_ || !have_same_queues(before, after) || !have_same_queues(after, later)) continue;
     for (const auto& [queue, nodes] : after)
       if (later.at(queue) != nodes)

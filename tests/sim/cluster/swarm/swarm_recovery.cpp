@@ -94,6 +94,8 @@ void SwarmWork::force_boot(Member& member) {
 void SwarmWork::back_up_or_restore(Member& member) {
   if (!backup_) {
     if (!member.up() || !member.disc() || !member.serving) return;
+    // The backup of a single node would begin another cluster.
+    if (!member.controller()->view().has_peers) return;
     world_.sim_.log("{} is backed up", member.identity.name);
     member.storage->disk().write_back();
     backup_.emplace(Backup{member, member.identity.self, Disk(member.storage->disk())});

@@ -89,8 +89,7 @@ void SwarmChannel::declare_passively(const Member& server) {
 void SwarmChannel::delete_queue(const Member& server) {
   QueueHistory& queue = choose_queue(server);
   const bool if_unused = shared_.features.has("if-unused") && shared_.rng.one_in(2);
-  // A stream ignores the condition, as in RabbitMQ.
-  request_.is_if_unused = if_unused && !queue.is_stream();
+  request_.is_if_unused = if_unused;
   ++(request_.is_if_unused ? queue.open_deletes_if_unused : queue.open_deletes);
   request("queue.delete", amqp::QueueDelete{.queue = queue.declaration.name,
                                             .if_unused = if_unused,
