@@ -64,6 +64,14 @@ inline constexpr Feature kSoleMemberWaits = {
 inline constexpr Feature kImportedPartitions = {
     "imported_partitions", 4, "imports and restores keep the partitions of a queue that ignores deduplication"};
 
+// Without it, a name gets no policy that comes after about 2 ms of searching, which 500 ordinary patterns take.
+inline constexpr Feature kFullPolicySearch = {"full_policy_search", 4,
+                                              "a queue gets its policy however many other policies come first"};
+
+// Without it, no queue is marked as having its type from a default.
+inline constexpr Feature kDefaultTypeMarks = {
+    "default_type_marks", 4, "a queue that is a quorum queue by default keeps what a classic queue would keep"};
+
 // ---- features that wait for peers of the previous release ----
 //
 // Delete these switches, and the code for their absence, when kOldestPeerLevel reaches their level.
@@ -77,6 +85,10 @@ inline constexpr Feature kUsedSideWins = {"used_side_wins", 4,
 inline constexpr Feature kWholeReplicas = {
     "whole_replicas", 4,
     "after a split brain, every durable queue that the winner lacks is declared again for the loser's messages"};
+
+// Without it, moved messages travel as migrated ones, which a queue with drop-head refuses behind newer messages.
+inline constexpr Feature kGuardedMoves = {
+    "guarded_moves", 4, "move_messages and redrive fill a queue with a length limit up to that limit"};
 
 // The command list_feature_flags shows these. The rows without a name in the code are always in use, because every peer
 // has them (kOldestPeerLevel).
@@ -102,8 +114,11 @@ inline constexpr Feature kFeatures[] = {
      "a queue that was deleted as empty or unused is declared again for the messages of a split brain's losing side"},
     kSoleMemberWaits,
     kImportedPartitions,
+    kFullPolicySearch,
+    kDefaultTypeMarks,
     kUsedSideWins,
     kWholeReplicas,
+    kGuardedMoves,
 };
 
 // Tells an operator why a node whose level is below the committed one cannot be a member, and what to do. `node`: a

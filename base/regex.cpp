@@ -27,6 +27,7 @@ constexpr std::uint64_t kCompileUnitsPerByte = 10;
 constexpr std::int64_t kSearchStartUnits = 15;
 // Members of most character classes.
 constexpr std::string_view kCommonBytes = "aA0.-_ ";
+constexpr std::string_view kOrdinaryName = "prod.order-management.service_12.payment-authorized-events.retry";
 
 // PCRE2 rejects a null pointer, which an empty view may have.
 PCRE2_SPTR code_units(std::string_view text) { return reinterpret_cast<PCRE2_SPTR>(text.empty() ? "" : text.data()); }
@@ -120,6 +121,17 @@ Result<Regex, std::string> Regex::parse(std::string_view pattern) {
 
 bool Regex::matches(std::string_view name, std::int64_t units_max) const {
   return name.size() <= kNameBytesMax && search(name, units_max) >= 0;
+}
+
+std::optional<bool> Regex::try_match(std::string_view name, std::int64_t units_max) const {
+  const int result = name.size() <= kNameBytesMax ? search(name, units_max) : PCRE2_ERROR_NOMATCH;
+  return result >= 0 || result == PCRE2_ERROR_NOMATCH ? std::optional(result >= 0) : std::nullopt;
+}
+
+bool Regex::is_too_costly() const {
+  // PCRE2 needs no steps for a name that lacks a required byte. In front, these bytes rarely complete a match.
+  const std::set<char> literals(pattern_.begin(), pattern_.end());
+  return !try_match(std::string(literals.begin(), literals.end()) + std::string(kOrdinaryName));
 }
 
 int Regex::search(std::string_view name, std::int64_t units_max) const {

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -32,6 +33,10 @@ class Regex {
   // Returns whether the pattern matches anywhere in the name. False for names longer than kNameBytesMax, and for a
   // search that needs more than `units_max` or exceeds another limit.
   bool matches(std::string_view name, std::int64_t units_max = kSearchUnitsMax) const;
+  // Like matches(), but returns nothing if a limit has ended the search.
+  std::optional<bool> try_match(std::string_view name, std::int64_t units_max = kSearchUnitsMax) const;
+  // Whether the search reaches its limit even in a long name of ordinary words.
+  bool is_too_costly() const;
 
  private:
   struct Free {

@@ -1,5 +1,5 @@
-manage_socket_lib = static_library('manage-socket', files('local/boot_request.cpp', 'local/run_directory.cpp'), override_options: small_code,
-  dependencies: base_dep)
+manage_socket_lib = static_library('manage-socket', files('local/boot_request.cpp', 'local/run_directory.cpp', 'local/user_files.cpp'),
+  override_options: small_code, dependencies: text_dep)
 manage_http_lib = static_library('manage-http', files('http/http_format.cpp'), override_options: small_code,
   dependencies: manage_protocol_dep)
 manage_http_dep = declare_dependency(link_with: manage_http_lib, dependencies: manage_protocol_dep)
@@ -50,7 +50,9 @@ manage_sources = files(
   'definitions/definition_operations.cpp',
   'definitions/discarded.cpp',
   'definitions/export.cpp',
+  'definitions/file_scope.cpp',
   'definitions/import.cpp',
+  'definitions/import_report.cpp',
   'definitions/import_run.cpp',
   'definitions/initial.cpp',
   'definitions/known_keys.cpp',
@@ -143,6 +145,7 @@ manage_sources = files(
   'topology/exchange_rows.cpp',
   'topology/exchange_rules.cpp',
   'topology/policy_operations.cpp',
+  'topology/policy_preview.cpp',
   'topology/policy_rows.cpp',
   'topology/policy_rules.cpp',
   'topology/topology_metrics.cpp',

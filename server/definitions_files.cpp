@@ -11,7 +11,7 @@
 
 #include "base/base64.hpp"
 #include "base/password.hpp"
-#include "base/text/user_text.hpp"
+#include "manage/local/user_files.hpp"
 #include "manage/protocol/limits.hpp"
 #include "manage/secret/random.hpp"
 #include "server/admin/admin_gateway.hpp"
@@ -65,7 +65,7 @@ Result<std::vector<manage::DefinitionsFile>, std::string> read_definitions_files
   std::vector<manage::DefinitionsFile> files;
   if (error) return fmt::format("definitions {} cannot be read: {}", path, error.message());
   for (const fs::path& one : paths) {
-    FileContent text = read_user_text(one.string(), manage::limits::kDefinitionsBytesMax);
+    FileContent text = manage::read_user_text(one.string(), manage::limits::kDefinitionsBytesMax);
     if (!text) return "definitions file: " + text.error().text;
     files.push_back({one.string(), *std::move(text)});
   }

@@ -14,6 +14,7 @@
 
 #include "base/table_hash.hpp"
 #include "manage/local/run_directory.hpp"
+#include "manage/local/user_files.hpp"
 #include "manage/secret/random.hpp"
 #include "server/abort_report.hpp"
 #include "server/descriptor_limit.hpp"
@@ -30,7 +31,7 @@ constexpr int kUsage = 64;
 constexpr int kUnavailable = 69;
 
 warren::FileContent read_file(const std::string& path) {
-  return warren::read_file_bytes(path, warren::kSettingsFileBytesMax);
+  return warren::manage::read_file_bytes(path, warren::manage::kSettingsFileBytesMax);
 }
 
 std::vector<std::string> list_folder(const std::string& path) {

@@ -54,6 +54,7 @@ ctl_sources = files(
   'ctl/command_diagnostics.cpp',
   'ctl/command_membership.cpp',
   'ctl/command_moves.cpp',
+  'ctl/command_previews.cpp',
   'ctl/command_waiting.cpp',
   'ctl/commands.cpp',
   'ctl/common_options.cpp',

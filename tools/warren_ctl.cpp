@@ -18,6 +18,7 @@
 #include "amqp/emulated_release.hpp"
 #include "base/table_hash.hpp"
 #include "manage/local/run_directory.hpp"
+#include "manage/local/user_files.hpp"
 #include "manage/secret/random.hpp"
 #include "tools/ctl/node/find_node.hpp"
 #include "tools/ctl/node/http_client.hpp"
@@ -47,7 +48,7 @@ std::optional<std::string> read_password() {
     fmt::print(stderr, "Password: ");
   }
   std::string line;
-  for (char letter = 0; line.size() <= warren::kSettingsFileBytesMax && std::cin.get(letter) && letter != '\n';)
+  for (char letter = 0; line.size() <= warren::manage::kSettingsFileBytesMax && std::cin.get(letter) && letter != '\n';)
     line += letter;
   if (is_terminal) ::tcsetattr(STDIN_FILENO, TCSANOW, &usual);
   return line.empty() ? std::nullopt : std::optional(std::move(line));
@@ -122,7 +123,7 @@ int main(int argc, char** argv) {
       .read_password = read_password,
       .open = open_node,
       .open_url = [](const warren::ctl::NodeUrl& url) { return std::make_unique<warren::ctl::HttpNodeClient>(url); },
-      .read_file = warren::read_file_bytes,
+      .read_file = warren::manage::read_file_bytes,
       .write_file = write_file,
       .plugins_file = warren::ctl::plugins_file(environment),
       .try_connection = warren::ctl::try_connection,

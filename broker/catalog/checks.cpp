@@ -224,6 +224,13 @@ CheckError check_bind(const ReplicatedCatalog& catalog, const Bind& bind) {
   return check_binding_arguments(catalog, bind);
 }
 
+CheckError check_policy_search(const ReplicatedCatalog& catalog, VhostId vhost, std::string_view name,
+                               std::optional<QueueType> type) {
+  if (!catalog.has_feature(kFullPolicySearch) || !catalog.match_policies(vhost, {name, type}).is_incomplete) return {};
+  return precondition_failed("the policy patterns of vhost " + quoted(vhost_name(catalog, vhost)) +
+                             " are too costly to match against the name " + quoted(name));
+}
+
 CheckError check_feature(const ReplicatedCatalog& catalog, const Feature& feature) {
   if (catalog.feature_level() >= feature.level) return {};
   std::string outdated;

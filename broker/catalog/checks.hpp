@@ -98,6 +98,11 @@ CheckError check_binding_arguments(const ReplicatedCatalog& catalog, const Bind&
 // The three checks above, in this order.
 CheckError check_bind(const ReplicatedCatalog& catalog, const Bind& bind);
 
+// Refuses a new queue, or an exchange if `type` is none, whose policy cannot be found within the limits of a search.
+// Checked only before a proposal.
+CheckError check_policy_search(const ReplicatedCatalog& catalog, VhostId vhost, std::string_view name,
+                               std::optional<QueueType> type);
+
 // Fails until the catalog has committed the feature's level, and names the members that must be upgraded. Call it
 // before anything is proposed, sent or stored that a member of a lower level would misread.
 CheckError check_feature(const ReplicatedCatalog& catalog, const Feature& feature);

@@ -138,6 +138,13 @@ const Exchange* subscribed_event_exchange(const ReplicatedCatalog& catalog) {
   return exchange == nullptr || exchange->outgoing_count == 0 ? nullptr : exchange;
 }
 
+bool ReplicatedCatalog::has_topic_permission(VhostId vhost, std::string_view user, std::string_view exchange) const {
+  const VhostRecord* record = tenants_.vhost(vhost);
+  if (record == nullptr) return false;
+  const auto found = record->topic_permissions.find(std::string(user));
+  return found != record->topic_permissions.end() && found->second.contains(std::string(exchange));
+}
+
 }  // namespace warren::broker
 
 template struct warren::OutOfLine<warren::broker::ChangeVariant>;

@@ -109,6 +109,9 @@ class ReplicatedCatalog {
   const UserDefinition* find_user(std::string_view name) const { return tenants_.user(name); }
   // All lookups of users, vhosts and permissions.
   const Tenants& tenants() const { return tenants_; }
+  // A catalog without members has every feature, because this version is founding its cluster.
+  bool has_feature(const Feature& feature) const { return feature_level() == 0 || feature_level() >= feature.level; }
+  bool has_topic_permission(VhostId vhost, std::string_view user, std::string_view exchange) const;
   const PermissionDefinition* find_permission(VhostId vhost, std::string_view user) const {
     return tenants_.permission(vhost, user);
   }
@@ -121,6 +124,9 @@ class ReplicatedCatalog {
   const EffectivePolicy* policy_of(const QueueRecord& queue) const;
   PolicyList::EffectivePolicyPtr policy_of(const Exchange& exchange) const;
   PolicyList::EffectivePolicyPtr policy_for_queue(const QueueDefinition& wanted) const;
+  PolicyList::Match match_policies(VhostId vhost, const PolicyList::Target& target) const;
+  // Whether a pattern was too costly for the queue's name (PolicyList::Match::is_incomplete).
+  bool may_lack_policy(QueueId queue) const;
   // Returns the name of the alternate exchange; null: none. An argument of the exchange overrides the policy.
   const std::string* alternate_of(const Exchange& exchange) const;
   // Returns whether the policy wants mirrors for the queue, even if no node is available for one.
@@ -251,6 +257,7 @@ class ReplicatedCatalog {
 
   // Requires: the vhost exists.
   PolicyList& policies_of(VhostId vhost) const;
+  void update_policy(VhostId vhost, PolicyList::Match& match, const PolicyList::Target& target) const;
 
   // Commands about owners and mirrors.
   ApplyResult execute(const SetInSync& command);

@@ -139,7 +139,7 @@ CheckError ReplicatedCatalog::TopologyCommands::execute(const DeclareQueue& comm
   definition.partitioning = {};
   PolicyList::Match policy;
   if (vhost->policies.sets_mirrors() || vhost->policies.sets_partitions())
-    catalog_.policies_of(definition.vhost).update(policy, definition.name, definition.type);
+    catalog_.update_policy(definition.vhost, policy, PolicyList::target_of(definition));
   Assigner(catalog_, changes_).assign_new(definition, policy.policy.get());
   topology_.insert(std::move(definition), std::move(policy));
   changes_.push_back(QueueCreated{catalog_.counters_.queue});

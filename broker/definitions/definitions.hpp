@@ -225,6 +225,8 @@ struct MemberGroup {
   // The number of members that the planner restores; zero: kDefaultGroupSize. In DeclareQueue an argument overrides it,
   // and zero means the default of the type.
   std::uint8_t wanted_size = 0;
+  // It is a quorum queue only because of default_queue_type, so its application may expect a classic one.
+  bool has_default_type = false;
   friend bool operator==(const MemberGroup&, const MemberGroup&) = default;
 };
 

@@ -196,8 +196,9 @@ QueueSettings settings_of(const QueueDefinition& definition, const Table* policy
   add_dead_letter_rule(policy, definition.arguments, settings);
   if (definition.type != QueueType::stream && !definition.is_partition())
     settings.deduplication = deduplication_of(definition, policy);
-  // As in RabbitMQ. But a conversion must not make a queue drop the messages that it has confirmed.
-  if (settings.quorum && settings.overflow == Overflow::reject_publish_dlx && !definition.group->is_converted)
+  // As in RabbitMQ. But neither a conversion nor a default may make a queue drop the messages that it has confirmed.
+  const bool is_quorum_by_choice = !definition.group->is_converted && !definition.group->has_default_type;
+  if (settings.quorum && settings.overflow == Overflow::reject_publish_dlx && is_quorum_by_choice)
     settings.overflow = Overflow::drop_head;
   // No positions are left: the queue rejects every publish, and consumers take the messages that it has.
   if (definition.ref.epoch > kLastEpochWithPositions) {

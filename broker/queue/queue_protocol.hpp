@@ -53,7 +53,8 @@ constexpr ProducerId producer_of(ChannelRef channel) { return channel.serial; }
 enum class PublishOrigin : std::uint8_t {
   client,     // also a shovel or federation link, a dead letter, or a delayed message that is due
   migration,  // moved from another broker: never a duplicate, and rejected rather than displace a newer message
-  broker,     // moved, restored or replayed by Warren: never a duplicate
+  broker,     // replayed by Warren: never a duplicate
+  moved,      // by an operator from another queue: never a duplicate, and rejected if the queue is full (kGuardedMoves)
 };
 
 struct Enqueue {

@@ -36,6 +36,8 @@ struct ChangeCatalogTogether {
 struct ImportDefinitions {
   std::vector<ImportCommand> commands;
   std::deque<registry::Call> registry_calls = {};  // follow the commands
+  ImportReport report = {};
+  bool returns_counts = false;  // otherwise the result has only the warnings, if there are any
 };
 // Reads a definitions file, and then executes its commands.
 struct ImportFile {
@@ -44,6 +46,7 @@ struct ImportFile {
   std::uint32_t salt = 0;
   bool is_balanced = false;            // as in ImportContext
   bool is_from_configuration = false;  // load_definitions names the file, so the changes are the broker's own
+  bool returns_counts = false;         // as in ImportDefinitions
 };
 
 struct StopProcess {};

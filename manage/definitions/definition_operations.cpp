@@ -177,8 +177,11 @@ RequestStep run_import(const JsonMap& arguments, const AdminContext& context) {
   if (auto failure = check_format(arguments)) return AdminResult(std::move(*failure));
   const std::string_view vhost = text_of(arguments, "vhost");
   if (!vhost.empty() && context.catalog.find_vhost(vhost) == nullptr) return AdminResult(no_such_vhost(vhost));
-  return NodeCommandStep{
-      ImportFile{text_in(arguments, "definitions"), std::string(vhost), context.salt, flag_of(arguments, "balanced")}};
+  return NodeCommandStep{ImportFile{.json = text_in(arguments, "definitions"),
+                                    .vhost = std::string(vhost),
+                                    .salt = context.salt,
+                                    .is_balanced = flag_of(arguments, "balanced"),
+                                    .returns_counts = true}};
 }
 
 constexpr Option kOnlyVhost{"vhost", 'p', "vhost", "only this virtual host; the file omits the virtual host name"};

@@ -44,13 +44,9 @@ std::uint64_t name_digest(std::string_view list, const JsonMap& row) {
   return digest_of("name", describe_row(list, row));
 }
 
-std::uint64_t content_digest(std::string_view list, const JsonMap& row) {
-  return digest_of(list, to_json(row));
-}
+std::uint64_t content_digest(std::string_view list, const JsonMap& row) { return digest_of(list, to_json(row)); }
 
-std::uint64_t password_digest(const broker::UserDefinition& user) {
-  return digest_of(user.password_hash, user.name);
-}
+std::uint64_t password_digest(const broker::UserDefinition& user) { return digest_of(user.password_hash, user.name); }
 
 bool has(const Digests& digests, std::uint64_t digest) { return std::ranges::binary_search(digests, digest); }
 

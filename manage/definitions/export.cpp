@@ -347,6 +347,7 @@ class Exporter final : public TextSource {
                    {"arguments", std::move(arguments)}};
     // The arguments stay as clients declare them. Slots are not exported: an empty queue starts with equal ranges.
     if (queue.is_partition()) values["partitions"] = queue.partitioning->count;
+    if (queue.group->has_default_type) values["has_default_type"] = true;
     add(std::move(values), vhost);
   }
 

@@ -21,6 +21,7 @@
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "broker/session/checks/queue_defaults.hpp"
+#include "manage/definitions/file_scope.hpp"
 #include "manage/definitions/line_index.hpp"
 #include "manage/definitions/object_reader.hpp"
 #include "manage/protocol/limits.hpp"
@@ -36,6 +37,11 @@ using broker::PolicyKind;
 
 // Vhost and name.
 using ObjectKey = std::pair<std::string, std::string>;
+
+// Reasons for skipping a definition.
+constexpr std::string_view kReservedName = "names that begin with 'amq.' are reserved";
+constexpr std::string_view kRepeated = "it occurs more than once in the file";
+constexpr const char* kExistsOtherwise = "it exists with other properties, and stays as it is: ";
 
 // A later version of RabbitMQ may have further limits, which must not be dropped in silence.
 void refuse_other_limits(ObjectReader& object, const JsonValue& limits, std::string_view second_key) {
@@ -69,6 +75,7 @@ class ImportReader::Reader {
       error_ = "a definitions file must contain a single JSON object";
     else
       file_ = std::move(value->as_object());
+    if (error_.empty()) check_file();
   }
 
   bool step() {
@@ -87,6 +94,7 @@ class ImportReader::Reader {
   }
 
   std::deque<registry::Call> take_registry_calls() { return registry_.take_calls(); }
+  ImportReport take_report() { return std::move(report_); }
 
  private:
   struct ListKind {
@@ -112,6 +120,23 @@ class ImportReader::Reader {
          {"bindings", "binding of exchange", &Reader::read_binding, true},
          {names::kRegistryList, "registry entry", &Reader::read_registry, true}}};
     return kAll;
+  }
+
+  void check_file() {
+    std::vector<DefinitionList> known;
+    for (const ListKind& list : lists()) known.push_back({list.name, list.in_vhost});
+    error_ = check_scope(file_, known, !only_.empty());
+    for (const auto& [key, value] : file_) {
+      const bool has_objects = value.is_array() && std::ranges::any_of(value.get_array(), &JsonValue::is_object);
+      if (has_objects && std::ranges::count(known, std::string_view(key), &DefinitionList::name) == 0)
+        report_.warn(fmt::format("'{}' was skipped: it is not a kind of definition", std::string_view(key)));
+    }
+  }
+
+  // Counts the definition that is being read.
+  void count(bool has_existed) { report_.count(lists()[list_].name, has_existed); }
+  void skip(std::string_view kind, const ObjectKey& key, std::string_view reason) {
+    report_.warn(fmt::format("{} '{}' in vhost '{}' was skipped: {}", kind, key.second, key.first, reason));
   }
 
   // Reads one definition, or ends a list. Returns false at the end of the file, and after an error.
@@ -178,9 +203,27 @@ class ImportReader::Reader {
     return nullptr;
   }
 
-  bool queue_exists(const ObjectKey& key) const {
-    const broker::VhostDefinition* vhost = catalog_.find_vhost(key.first);
-    return vhost != nullptr && catalog_.find_queue(vhost->id, key.second) != nullptr;
+  // None: the vhost does not exist yet.
+  VhostId id_of(const std::string& vhost) const {
+    const broker::VhostDefinition* existing = catalog_.find_vhost(vhost);
+    return existing == nullptr ? VhostId() : existing->id;
+  }
+
+  const broker::QueueDefinition* find_queue(const ObjectKey& key) const {
+    return catalog_.find_queue(id_of(key.first), key.second);
+  }
+
+  // ---- the queue limits of existing vhosts ----
+
+  // A limit that the file replaces is lifted until its queues exist. Any other must leave room for them.
+  void reserve_queue(ObjectReader& object, const std::string& name, std::size_t partitions = 1) {
+    const broker::VhostDefinition* vhost = catalog_.find_vhost(name);
+    if (vhost == nullptr || !vhost->limits.queues) return;
+    const std::size_t added = added_queues_[name] += partitions;
+    if (!limited_vhosts_.contains(name))
+      return fail_if(object, broker::check_queue_room(catalog_, vhost->id, added, "import the queues of the file"));
+    if (added == partitions)
+      add(ImportStage::vhosts, broker::SetVhostLimits{name, {vhost->limits.connections, std::nullopt}});
   }
 
   // ---- one function per list of the file ----
@@ -211,6 +254,7 @@ class ImportReader::Reader {
       refuse_other_limits(object, object.value("limits"), "max-channels");
     }
     users_.insert(user.name);
+    count(catalog_.find_user(user.name) != nullptr);
     add(ImportStage::users, broker::PutUser{std::move(user)});
   }
 
@@ -233,11 +277,15 @@ class ImportReader::Reader {
     if (object.has("metadata") && !nested.error().empty()) object.fail(nested.error());
     fail_if(object, broker::check_vhost_metadata(metadata));
     vhosts_[name] = broker::default_type_of(metadata);
+    count(existing != nullptr);
     if (existing == nullptr) {
       (void)new_vhosts_.apply(broker::AddVhost{name});
       add(ImportStage::vhosts, broker::AddVhost{name});
       // Limits, policies and permissions in the file follow, and replace these.
-      for (Command& command : rules_.new_vhosts.commands_for(name)) add(ImportStage::settings, std::move(command));
+      for (Command& command : rules_.new_vhosts.commands_for(name)) {
+        const bool is_limit = std::holds_alternative<broker::SetVhostLimits>(command);
+        add(is_limit ? ImportStage::limits : ImportStage::settings, std::move(command));
+      }
       if (!user_.empty()) add(ImportStage::settings, broker::SetPermission{name, user_, ".*", ".*", ".*"});
     }
     if (metadata != (existing == nullptr ? broker::VhostMetadata{} : existing->metadata))
@@ -247,6 +295,7 @@ class ImportReader::Reader {
   void read_permission(ObjectReader& object) {
     const std::string vhost = read_vhost_of(object);
     const std::string user = read_user_of(object);
+    count(catalog_.find_permission(id_of(vhost), user) != nullptr);
     add(ImportStage::settings, broker::SetPermission{vhost, user, read_pattern(object, "configure"),
                                                      read_pattern(object, "write"), read_pattern(object, "read")});
   }
@@ -255,12 +304,15 @@ class ImportReader::Reader {
     const std::string vhost = read_vhost_of(object);
     const std::string user = read_user_of(object);
     const std::string exchange = object.text("exchange").empty() ? std::string() : read_name(object, "exchange");
+    count(catalog_.has_topic_permission(id_of(vhost), user, exchange));
     add(ImportStage::settings,
         broker::SetTopicPermission{vhost, user, exchange, read_pattern(object, "write"), read_pattern(object, "read")});
   }
 
   void read_global_parameter(ObjectReader& object) {
     const std::string name = object.text("name");
+    count(name == names::kClusterName ? !catalog_.cluster_name().empty()
+                                      : broker::find_parameter(catalog_.parameters(VhostId()), {}, name) != nullptr);
     if (name == names::kClusterName)
       return add(ImportStage::settings, broker::SetClusterName{read_name(object, "value")});
     // The id of a cluster does not change.
@@ -282,7 +334,9 @@ class ImportReader::Reader {
     const JsonValue& value = object.value("value");
     if (component == names::kVhostLimits) {
       ObjectReader limits(value, "limits");
-      add(ImportStage::settings,
+      count(id_of(vhost) && catalog_.vhost(id_of(vhost))->limits != broker::VhostLimits{});
+      limited_vhosts_.insert(vhost);
+      add(ImportStage::limits,
           broker::SetVhostLimits{vhost, {read_limit(limits, "max-connections"), read_limit(limits, "max-queues")}});
       if (!limits.error().empty()) object.fail(limits.error());
       refuse_other_limits(object, value, "max-queues");
@@ -291,6 +345,7 @@ class ImportReader::Reader {
       add_policy(policy, vhost, component == names::kPolicy ? PolicyKind::user : PolicyKind::operators, name);
       if (!policy.error().empty()) object.fail(policy.error());
     } else {
+      count(id_of(vhost) && broker::find_parameter(catalog_.parameters(id_of(vhost)), component, name) != nullptr);
       add_parameter(object, {vhost, component, name, to_json(value)});
     }
   }
@@ -304,10 +359,12 @@ class ImportReader::Reader {
     // Without an author a link has an operator's permissions: a user who may import can define users too.
     if (shovel::is_link_component(parameter.component) && !object.text("author", "").empty())
       parameter.author = read_name(object, "author", warren::limits::kUserNameBytesMax);
-    add(ImportStage::settings, std::move(parameter));
+    const bool is_link = shovel::is_link_component(parameter.component);
+    add(is_link ? ImportStage::links : ImportStage::settings, std::move(parameter));
   }
 
   void add_policy(ObjectReader& fields, const std::string& vhost, PolicyKind kind, std::string name) {
+    count(catalog_.find_policy(id_of(vhost), kind, name) != nullptr);
     add(ImportStage::settings, broker::SetPolicy{vhost, read_policy_fields(fields, kind, std::move(name))});
   }
 
@@ -315,7 +372,11 @@ class ImportReader::Reader {
     std::string vhost = read_vhost_of(object);
     broker::ExchangeDefinition exchange;
     exchange.name = object.text("name");
-    if (exchange.name.empty() || names::is_reserved(exchange.name)) return;
+    if (exchange.name.empty()) return;
+    if (names::is_reserved(exchange.name)) {
+      if (type_of_exchange({vhost, exchange.name}) != nullptr) return count(true);
+      return skip("exchange", {vhost, exchange.name}, kReservedName);
+    }
     exchange.name = read_resource_name(object);
     exchange.type = object.text("type", "direct");
     exchange.durable = object.flag("durable", true);
@@ -323,8 +384,14 @@ class ImportReader::Reader {
     exchange.internal = object.flag("internal", false);
     exchange.arguments = object.table("arguments");
     const ObjectKey key{vhost, exchange.name};
-    if (type_of_exchange(key) != nullptr) return;
+    if (const broker::Exchange* existing = catalog_.find_exchange(id_of(vhost), exchange.name)) {
+      const broker::CheckError difference = broker::check_exchange_equivalence(existing->definition, exchange, vhost);
+      return difference ? skip("exchange", key, kExistsOtherwise + difference->text) : count(true);
+    }
+    if (exchanges_.contains(key)) return skip("exchange", key, kRepeated);
     fail_if(object, broker::check_new_exchange(exchange, vhost));
+    count(false);
+    if (exchange.type == broker::kDelayedExchangeType) reserve_queue(object, vhost);
     exchanges_[key] = broker::routing_type_of(exchange);
     add(ImportStage::exchanges, broker::DeclareExchange{std::move(exchange)}, std::move(vhost));
   }
@@ -335,16 +402,26 @@ class ImportReader::Reader {
     return existing == nullptr ? broker::QueueType::classic : broker::default_type_of(existing->metadata);
   }
 
+  // A file that names no type is satisfied with any.
+  void compare(const broker::QueueDefinition& existing, broker::QueueDefinition wanted, const ObjectKey& key) {
+    wanted.type = broker::declared_type(wanted.arguments, existing.type);
+    const broker::CheckError difference = broker::check_equivalence(existing, wanted, key.first, false);
+    difference ? skip("queue", key, kExistsOtherwise + difference->text) : count(true);
+  }
+
   void read_queue(ObjectReader& object) {
     std::string vhost = read_vhost_of(object);
     broker::QueueDefinition queue;
     queue.name = read_resource_name(object);
-    if (names::is_reserved(queue.name)) return;
+    if (names::is_reserved(queue.name)) return skip("queue", {vhost, queue.name}, kReservedName);
     queue.durable = object.flag("durable", true);
     queue.auto_delete = object.flag("auto_delete", false);
     queue.arguments = object.table("arguments");
-    ObjectKey key{vhost, queue.name};
-    if (queue_exists(key) || !queues_.insert(std::move(key)).second) return;
+    const ObjectKey key{vhost, queue.name};
+    if (const broker::QueueDefinition* existing = find_queue(key)) return compare(*existing, std::move(queue), key);
+    if (!queues_.insert(key).second) return skip("queue", key, kRepeated);
+    count(false);
+    if (object.flag("has_default_type", false)) queue.group.edit().has_default_type = true;
     queue.type = broker::session::wanted_type(queue, default_type_in(vhost));
     fail_if(object, broker::check_queue_definition(queue, vhost));
     if (object.has("partitions")) {
@@ -354,10 +431,14 @@ class ImportReader::Reader {
     }
     if (object.has("partitions") || queue.arguments.find(broker::kPartitionsArgument) != nullptr)
       fail_if(object, broker::check_partitionable(queue, vhost, broker::rules_for_declared(queue, kFeatureLevel)));
+    const std::size_t partitions = queue.partitioning->count != 0
+                                       ? queue.partitioning->count
+                                       : broker::partition_count(queue.arguments.find(broker::kPartitionsArgument));
+    reserve_queue(object, vhost, std::max<std::size_t>(partitions, 1));
     add(ImportStage::queues, broker::DeclareQueue{std::move(queue)}, std::move(vhost));
   }
 
-  // Leaves out bindings of missing queues and exchanges: rabbitmqctl exports the bindings of exclusive queues and
+  // Skips bindings of missing queues and exchanges: rabbitmqctl exports the bindings of exclusive queues and
   // internal exchanges, but not the objects.
   void read_binding(ObjectReader& object) {
     std::string vhost = read_vhost_of(object);
@@ -374,10 +455,16 @@ class ImportReader::Reader {
     const ObjectKey destination{vhost, bind.destination};
     const bool has_destination = bind.kind == broker::DestinationKind::exchange
                                      ? type_of_exchange(destination) != nullptr
-                                     : queues_.contains(destination) || queue_exists(destination);
-    if (bind.source.empty() || !has_destination) return;
+                                     : queues_.contains(destination) || find_queue(destination) != nullptr;
+    // Every queue is bound to the default exchange.
+    if (bind.source.empty()) return;
     const broker::ExchangeTypeInfo* type = type_of_exchange({vhost, bind.source});
-    if (type == nullptr) return;
+    if (type == nullptr || !has_destination)
+      return skip(
+          fmt::format("the binding from exchange '{}' to {}", bind.source, kind), destination,
+          fmt::format("its {} does not exist and is not in the file", type == nullptr ? "source" : "destination"));
+    bind.vhost = id_of(vhost);
+    count(catalog_.find_binding(bind) != nullptr);
     if (const auto error = type->check_binding(bind.routing_key, bind.arguments, bind.kind)) object.fail(*error);
     add(ImportStage::bindings, std::move(bind), std::move(vhost));
   }
@@ -403,6 +490,9 @@ class ImportReader::Reader {
   std::map<std::string, broker::QueueType> vhosts_;  // with their default types
   std::map<ObjectKey, const broker::ExchangeTypeInfo*> exchanges_;
   std::set<ObjectKey> queues_;
+  std::set<std::string> limited_vhosts_;
+  std::map<std::string, std::size_t> added_queues_;  // by existing vhost that has a queue limit
+  ImportReport report_;
   std::array<std::deque<ImportCommand>, kImportStages> commands_;  // by stage
   std::string error_;
 };
@@ -413,6 +503,7 @@ ImportReader::~ImportReader() = default;
 void ImportReader::parse() { reader_->parse(); }
 bool ImportReader::step() { return reader_->step(); }
 std::deque<registry::Call> ImportReader::take_registry_calls() { return reader_->take_registry_calls(); }
+ImportReport ImportReader::take_report() { return reader_->take_report(); }
 Result<std::vector<ImportCommand>, std::string> ImportReader::take_result() {
   return std::exchange(reader_, nullptr)->take_result();
 }

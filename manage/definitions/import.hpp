@@ -14,6 +14,7 @@
 #include "broker/catalog/catalog.hpp"
 #include "broker/definitions/commands.hpp"
 #include "manage/core/admin_rules.hpp"
+#include "manage/definitions/import_report.hpp"
 #include "registry/requests.hpp"
 
 namespace warren::registry {
@@ -22,9 +23,11 @@ class Registry;
 
 namespace warren::manage {
 
-// Commands of one stage do not depend on each other; they may depend on every earlier stage.
-enum class ImportStage : std::uint8_t { users, vhosts, settings, exchanges, queues, bindings };
-inline constexpr std::size_t kImportStages = 6;
+// Commands of one stage do not depend on each other; they may depend on every earlier stage. The limits of vhosts
+// follow their queues, which may be more than a limit allows. Shovels and federation come last, because they would
+// declare missing queues and exchanges themselves.
+enum class ImportStage : std::uint8_t { users, vhosts, settings, exchanges, queues, bindings, limits, links };
+inline constexpr std::size_t kImportStages = 8;
 
 struct ImportCommand {
   ImportStage stage = ImportStage::users;
@@ -65,6 +68,8 @@ class ImportReader {
   bool step();
   // The calls that follow the commands (registry_import.hpp). Requires: it is directly before take_result().
   std::deque<registry::Call> take_registry_calls();
+  // Describes what the commands will do. Requires: step() has returned false.
+  ImportReport take_report();
   // As read_definitions(). Frees the file. Requires: step() has returned false.
   Result<std::vector<ImportCommand>, std::string> take_result();
 

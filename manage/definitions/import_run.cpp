@@ -14,8 +14,9 @@
 
 namespace warren::manage {
 
-ImportRun::ImportRun(std::vector<ImportCommand> commands, ImportPlacement placement, std::uint64_t seed)
-    : commands_(std::move(commands)), placement_(std::move(placement)), rng_(seed) {}
+ImportRun::ImportRun(std::vector<ImportCommand> commands, ImportPlacement placement, std::uint64_t seed,
+                     ImportReport report)
+    : commands_(std::move(commands)), placement_(std::move(placement)), rng_(seed), report_(std::move(report)) {}
 
 std::vector<broker::Command> ImportRun::take(const broker::Catalog& catalog) {
   std::vector<broker::Command> taken;
@@ -23,13 +24,14 @@ std::vector<broker::Command> ImportRun::take(const broker::Catalog& catalog) {
   while (pending_ < kPendingMax && next_ < end) {
     ImportCommand& command = commands_[next_];
     if (pending_ > 0 && command.stage != stage_) break;
+    const bool had_failed = !error_.empty();
     if (!prepare(command, catalog)) {
-      if (!error_.empty()) break;
+      if (!had_failed && !error_.empty()) break;
       ++next_;
       continue;
     }
     stage_ = command.stage;
-    if (std::string warning = warning_about(command.command); !warning.empty()) add_warning(std::move(warning));
+    if (std::string warning = warning_about(command.command); !warning.empty()) report_.warn(std::move(warning));
     taken.push_back(std::move(command.command));
     command = {};  // a large import frees memory while it runs
     ++next_;
@@ -45,16 +47,14 @@ void ImportRun::on_reply(const std::optional<broker::ClientError>& error) {
 }
 
 void ImportRun::fail(const std::string& reason) {
-  if (error_.empty())
-    error_ = fmt::format("the import stopped partway, and the definitions imported so far remain: {}", reason);
-  next_ = commands_.size();
-}
-
-void ImportRun::add_warning(std::string warning) {
-  constexpr std::size_t kShownMax = 20;
-  if (++warning_count_ <= kShownMax) return warnings_.push_back(std::move(warning));
-  warnings_.resize(kShownMax);
-  warnings_.push_back(fmt::format("{} more definition(s) have no effect", warning_count_ - kShownMax));
+  if (!error_.empty()) return;
+  error_ = fmt::format("the import stopped partway, and the definitions imported so far remain: {}", reason);
+  const auto stage_begin = [this](ImportStage stage) {
+    return std::ranges::find_if(commands_.begin() + static_cast<std::ptrdiff_t>(next_), commands_.end(),
+                                [stage](const ImportCommand& command) { return command.stage >= stage; });
+  };
+  commands_.erase(stage_begin(ImportStage::links), commands_.end());
+  next_ = static_cast<std::size_t>(stage_begin(ImportStage::limits) - commands_.begin());
 }
 
 bool ImportRun::prepare(ImportCommand& command, const broker::Catalog& catalog) {
@@ -77,6 +77,7 @@ bool ImportRun::prepare(ImportCommand& command, const broker::Catalog& catalog) 
     broker::CheckError error = broker::check_queue_definition(queue, vhost->name);
     if (!error && queue.partitioning->count != 0 && broker::asks_for_deduplication(queue.arguments))
       error = broker::check_feature(catalog, kImportedPartitions);
+    if (!error) error = broker::check_policy_search(catalog, vhost->id, queue.name, queue.type);
     if (error) {
       fail(error->text);
       return false;

@@ -31,12 +31,13 @@ class ImportRun {
   // Commands that one take() visits, with those that have nothing to do.
   static constexpr std::size_t kVisitedMax = 500;
 
-  ImportRun(std::vector<ImportCommand> commands, ImportPlacement placement, std::uint64_t seed);
+  ImportRun(std::vector<ImportCommand> commands, ImportPlacement placement, std::uint64_t seed,
+            ImportReport report = {});
 
   // Returns the commands to propose now; each needs a call of on_reply(). Later stages wait for earlier ones. There may
   // be none although nothing is pending: call again until is_finished().
   std::vector<broker::Command> take(const broker::Catalog& catalog);
-  // No further commands follow an error.
+  // After an error, only the limits of vhosts follow, which the import may have lifted.
   void on_reply(const std::optional<broker::ClientError>& error);
   // Stops the import. Only the first reason counts.
   void fail(const std::string& reason);
@@ -45,11 +46,10 @@ class ImportRun {
   bool is_finished() const { return pending_ == 0 && next_ == commands_.size(); }
   // Why the import stopped; empty: no error. The commands before it stay in effect.
   const std::string& error() const { return error_; }
-  // About the commands so far (see warning_about()). Beyond a limit, the last one counts the rest.
-  const std::vector<std::string>& warnings() const { return warnings_; }
+  // With the warnings about the commands so far (see warning_about()).
+  const ImportReport& report() const { return report_; }
 
  private:
-  void add_warning(std::string warning);
   // Sets the vhost's id. Returns false if there is nothing to do.
   bool prepare(ImportCommand& command, const broker::Catalog& catalog);
 
@@ -62,8 +62,7 @@ class ImportRun {
   ShardIndex next_shard_ = 0;
   std::vector<NodeId> proposed_owners_;  // of the pending declarations of queues, the oldest first
   std::string error_;
-  std::vector<std::string> warnings_;
-  std::size_t warning_count_ = 0;
+  ImportReport report_;
 };
 
 // Some definitions are stored for the tools that read them, but Warren does not run them. Returns a sentence for the

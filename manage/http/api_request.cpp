@@ -27,7 +27,8 @@ const JsonValue* find_value(const ApiRequest& request, const Parameter& paramete
   for (const JsonMap* values : {&preset, &request.path, &request.body})
     if (const JsonValue* value = values->if_contains(parameter.name)) return value;
   if (const JsonValue* value = request.body.if_contains(with_dashes)) return value;
-  return parameter.type == ValueType::boolean ? query.if_contains(with_dashes) : nullptr;
+  if (parameter.type != ValueType::boolean) return nullptr;
+  return query.contains(with_dashes) ? query.if_contains(with_dashes) : query.if_contains(parameter.name);
 }
 
 JsonMap values_of(const QueryParameters& parameters) {
@@ -116,6 +117,9 @@ Result<JsonMap, AdminError> arguments_of(const ApiRequest& request) {
   const std::vector<Parameter> parameters = parameters_of(*route.operation);
   if (const auto ignored = route.is_strict ? find_ignored(request, parameters) : std::nullopt)
     return AdminError{fmt::format("null or unknown argument '{}'", *ignored), kUsage, "bad_argument", {}};
+  const bool asks_for_dry_run = request.query.contains("dry-run") || request.query.contains("dry_run");
+  if (asks_for_dry_run && std::ranges::count(parameters, "dry_run", &Parameter::name) == 0)
+    return AdminError{"this route has no dry run", kUsage, "bad_argument", {}};
   const JsonMap preset = values_of(parse_query(route.preset));
   const JsonMap query = values_of(request.query);
   JsonMap arguments;

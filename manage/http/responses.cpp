@@ -199,6 +199,8 @@ HttpResponse respond_definitions(const ApiRequest& request, const AdminResult& r
 
 HttpResponse respond_import(const ApiRequest& request, const AdminResult& result) {
   if (!result) return failure_response(result.error());
+  if (const auto report = request.query.find("report"); report != request.query.end() && report->second == "true")
+    return respond_value(request, result);
   std::string target(text_of(request.body, "redirect"));
   std::erase_if(target, is_unsafe_in_header);
   if (target.empty()) return {204};

@@ -101,6 +101,8 @@ Result<ShardQueryStep, AdminError> owner_query(QueryKind kind, const JsonMap& ar
     return invalid_argument(fmt::format("'{}' is a stream: only retention removes its messages", name));
   if (!is_stream && (arguments.contains("offset") || arguments.contains("since")))
     return invalid_argument(fmt::format("'offset' and 'since' apply only to streams, and '{}' is not a stream", name));
+  if (is_stream && (arguments.contains("older_than") || arguments.contains("newer_than")))
+    return invalid_argument(fmt::format("'{}' is a stream: to select its messages by age, use 'since'", name));
   Result<std::vector<QueueId>, AdminError> partitions = selected_partitions(*queue, arguments, context.catalog);
   if (!partitions) return std::move(partitions.error());
   Result<MessageQuery, AdminError> messages = read_message_query(arguments, context.now_s);
@@ -208,7 +210,7 @@ constexpr Option kHasText{.name = "body", .value = "text", .meaning = "only mess
 constexpr Option kOlderThan{
     .name = "older_than",
     .value = "age",
-    .meaning = "only messages that arrived (or whose timestamp is) longer ago than this, such as 90s, 15m, 2h or 7d"};
+    .meaning = "only messages that arrived in the queue longer ago than this, such as 90s, 15m, 2h or 7d"};
 constexpr Option kNewerThan{.name = "newer_than", .value = "age", .meaning = "the opposite of --older-than"};
 
 constexpr Option kInPartition{.name = "partition",

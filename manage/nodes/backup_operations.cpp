@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -42,9 +43,26 @@ RequestStep list_backups(const JsonMap& arguments, const AdminContext&) {
   return ShardQueryStep{.query = {QueryKind::backups, {}, {}}, .next_step = select_columns, .arguments = arguments};
 }
 
+// A confirm with `multiple` covers all earlier messages that have none yet.
+std::size_t count_accepted(const AmqpReplies& replies) {
+  std::map<std::uint64_t, bool> is_accepted;  // by delivery tag
+  const auto note = [&](const auto& confirm, bool is_ack) {
+    for (std::uint64_t tag = confirm.multiple ? 1 : confirm.delivery_tag; tag <= confirm.delivery_tag; ++tag)
+      is_accepted.try_emplace(tag, is_ack);
+  };
+  for (const AmqpReply& reply : replies) {
+    if (amqp::BasicAck ack; reply.id == ack.id && amqp::decode(reply.arguments, ack) == amqp::DecodeStatus::ok)
+      note(ack, true);
+    if (amqp::BasicNack nack; reply.id == nack.id && amqp::decode(reply.arguments, nack) == amqp::DecodeStatus::ok)
+      note(nack, false);
+  }
+  return static_cast<std::size_t>(std::ranges::count_if(is_accepted, [](const auto& one) { return one.second; }));
+}
+
 AdminResult were_all_accepted(const AmqpReplies& replies, const JsonMap&) {
   if (std::ranges::count(replies, amqp::BasicNack::id, &AmqpReply::id) == 0) return JsonValue();
-  return AdminError{"the queue rejected messages because it is full or unavailable", kUnavailable, "refused", {}};
+  return AdminError{"the queue rejected messages because it is full or unavailable", kUnavailable, "refused",
+                    JsonMap{{"accepted", count_accepted(replies)}}};
 }
 
 // The messages keep their exchange, routing key and user id, for which no permission is checked.

@@ -8,8 +8,9 @@ namespace warren::manage::limits {
 
 // One request, except those that carry a file.
 inline constexpr std::size_t kRequestBytesMax = 1 << 20;
-// A definitions file, or any other file that a command reads. The definitions of 100,000 queues with bindings take about 30 MB. While it is read, the node needs
-// several times as much memory, so only the owner of the control socket may send it.
+// A definitions file, or any other file that a command reads. The definitions of 100,000 queues with bindings take
+// about 30 MB. While it is read, the node needs several times as much memory, so only the owner of the control socket
+// may send it.
 inline constexpr std::size_t kDefinitionsBytesMax = 64 << 20;
 // A request with such a file, in which every quote and line end takes two bytes.
 inline constexpr std::size_t kFileRequestBytesMax = 2 * kDefinitionsBytesMax + kRequestBytesMax;

@@ -114,6 +114,7 @@ set_vhost_limit
     {"policies", "Policies and parameters", R"(
 set_policy mirrored '^orders' '{"ha-mode": "all"}' --apply-to queues
 clear_policy mirrored
+preview_policy mirrored '^orders' '{"max-length": 1000}' --apply-to queues
 list_policies -p shop
 list_policies_that_match orders
 set_operator_policy limited '.*' '{"max-length": 1000000}' --apply-to queues
@@ -172,6 +173,7 @@ verify_queue orders --within 60
 transfer_queue orders warren@host2
 move_state orders
 convert_queue orders quorum
+preview_conversion orders quorum
 list_members orders
 add_member orders warren@host4
 delete_member orders warren@host1

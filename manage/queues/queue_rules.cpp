@@ -111,6 +111,14 @@ class QueueRules {
       });
   }
 
+  void examine_policy() {
+    if (queue_.is_hidden() || !catalog_.may_lack_policy(queue_.ref.id)) return;
+    add("policy_too_costly", Severity::warning, [] {
+      return Problem{"may lack its policy, because the patterns in its vhost are too costly for its name.",
+                     {{"Simplify the patterns: anchor them with ^, and repeat .* less often."}}};
+    });
+  }
+
   void examine_deduplication() {
     if (const std::optional<Problem> obstacle = deduplication_obstacle())
       return add("deduplication_without_effect", Severity::warning, [&] { return *obstacle; });
@@ -319,6 +327,7 @@ void find_queue_problems(const ExaminedQueue& examined, ProblemList& problems) {
   else
     rules.examine_consumers();
   rules.examine_losses();
+  rules.examine_policy();
   rules.examine_deduplication();
   if (!examined.definition.is_hidden()) rules.examine_dead_letter_target();
   find_partition_problems(examined, problems);

@@ -10,8 +10,10 @@
 #include "amqp/json_values.hpp"
 #include "base/regex.hpp"
 #include "base/work_budget.hpp"
+#include "broker/catalog/assignment/member_commands.hpp"
 #include "broker/catalog/policies/policy_checks.hpp"
 #include "broker/definitions/erlang_terms.hpp"
+#include "broker/queue/queue_types.hpp"
 #include "broker/queue/stream/reader_arguments.hpp"
 #include "broker/queue/stream/stream_type.hpp"
 #include "manage/core/arguments.hpp"
@@ -22,6 +24,7 @@
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/replication/member_changes.hpp"
+#include "manage/topology/policy_preview.hpp"
 #include "manage/topology/policy_rows.hpp"
 
 namespace warren::manage {
@@ -54,22 +57,86 @@ std::optional<AdminError> read_options(const JsonMap& arguments, broker::PolicyD
   return {};
 }
 
-// ---- the operations ----
+AdminError too_costly(std::string_view names) {
+  return not_valid(
+      fmt::format("the pattern is too costly to match against {}; anchor it with ^, and repeat .* less often", names));
+}
 
-template <PolicyKind kKind>
-RequestStep set_policy(const JsonMap& arguments, const AdminContext& context) {
-  std::string vhost = vhost_in(arguments);
-  if (context.catalog.find_vhost(vhost) == nullptr) return AdminResult(no_such_vhost(vhost));
+Result<broker::PolicyDefinition, AdminError> read_policy(PolicyKind kind, const JsonMap& arguments) {
   broker::PolicyDefinition policy;
-  policy.kind = kKind;
+  policy.kind = kind;
   policy.name = text_of(arguments, "name");
   policy.pattern = text_of(arguments, "pattern");
-  if (auto failure = read_options(arguments, policy)) return AdminResult(std::move(*failure));
+  if (auto failure = read_options(arguments, policy)) return std::move(*failure);
   auto definition = read_definition(arguments.at("definition"));
-  if (!definition) return AdminResult(std::move(definition.error()));
+  if (!definition) return std::move(definition.error());
   policy.definition = std::move(*definition);
-  if (const auto error = broker::check_new_policy(policy)) return AdminResult(admin_error(*error));
-  return propose(broker::SetPolicy{std::move(vhost), std::move(policy)});
+  if (const auto error = broker::check_new_policy(policy)) return admin_error(*error);
+  if (Regex::compile(policy.pattern)->is_too_costly()) return too_costly("ordinary names");
+  return policy;
+}
+
+AdminError no_such_policy() { return {"Parameter does not exist", kUnavailable, "no_such_policy", {}}; }
+
+// ---- the operations ----
+
+// A policy must not be accepted if it might silently miss an existing queue or exchange.
+template <PolicyKind kKind>
+RequestStep set_policy(const JsonMap& arguments, const AdminContext& context) {
+  const std::string vhost = vhost_in(arguments);
+  if (context.catalog.find_vhost(vhost) == nullptr) return AdminResult(no_such_vhost(vhost));
+  Result<broker::PolicyDefinition, AdminError> policy = read_policy(kKind, arguments);
+  if (!policy) return AdminResult(std::move(policy.error()));
+  const auto undecided = std::make_shared<std::string>();
+  const auto try_name = [undecided, pattern = std::make_shared<Regex>(std::move(*Regex::compile(policy->pattern)))](
+                            const std::string& name) {
+    if (undecided->empty() && !pattern->try_match(name)) *undecided = name;
+  };
+  CatalogScan scan{queues_in(context.catalog, vhost), exchanges_in(context.catalog, vhost)};
+  scan.on_queue = [try_name](CatalogScan&, const broker::QueueDefinition& queue, const AdminContext&) {
+    try_name(queue.name);
+  };
+  scan.on_exchange = [try_name](CatalogScan&, const broker::Exchange& exchange, const AdminContext&) {
+    try_name(exchange.definition.name);
+  };
+  scan.finish = [undecided, command = broker::SetPolicy{vhost, *std::move(policy)}](
+                    Rows&, const AdminContext&) -> RequestStep {
+    if (!undecided->empty()) return AdminResult(too_costly(fmt::format("the name '{}'", *undecided)));
+    return propose(command);
+  };
+  return run_scan(std::move(scan), context);
+}
+
+RequestStep preview_policy(const JsonMap& arguments, const AdminContext& context) {
+  const broker::VhostDefinition* vhost = context.catalog.find_vhost(vhost_in(arguments));
+  if (vhost == nullptr) return AdminResult(no_such_vhost(vhost_in(arguments)));
+  PolicyChange change{vhost->id, flag_of(arguments, "operator") ? PolicyKind::operators : PolicyKind::user,
+                      text_in(arguments, "name")};
+  if (arguments.contains("pattern") != arguments.contains("definition"))
+    return AdminResult(invalid_argument("specify both a pattern and a definition, or neither to preview a deletion"));
+  if (arguments.contains("definition")) {
+    Result<broker::PolicyDefinition, AdminError> policy = read_policy(change.kind, arguments);
+    if (!policy) return AdminResult(std::move(policy.error()));
+    change.policy = *std::move(policy);
+  } else if (context.catalog.find_policy(vhost->id, change.kind, change.name) == nullptr) {
+    return AdminResult(no_such_policy());
+  }
+  return preview_policy_change(change, context);
+}
+
+RequestStep preview_queue_conversion(const JsonMap& arguments, const AdminContext& context) {
+  const std::string_view name = text_of(arguments, "type");
+  if (name != "classic" && name != "quorum")
+    return refuse("the type must be classic or quorum", kUsage, "bad_argument");
+  const broker::QueueDefinition* queue = queue_in(arguments, context);
+  if (queue == nullptr)
+    return refuse(fmt::format("no queue '{}' in vhost '{}'", text_of(arguments, "queue"), vhost_in(arguments)),
+                  kUnavailable, "not_found");
+  const broker::QueueType type = broker::queue_type_named(name);
+  if (type != queue->type)
+    if (const auto error = broker::check_convertible(context.catalog, *queue, type))
+      return AdminResult(admin_error(*error));
+  return preview_conversion(*queue, type, context);
 }
 
 template <PolicyKind kKind>
@@ -83,8 +150,7 @@ RequestStep clear_policy(const JsonMap& arguments, const AdminContext& context) 
   const broker::VhostDefinition* found = context.catalog.find_vhost(vhost);
   if (found == nullptr) return AdminResult(no_such_vhost(vhost));
   const std::string name(text_of(arguments, "name"));
-  if (context.catalog.find_policy(found->id, kKind, name) == nullptr)
-    return AdminResult(AdminError{"Parameter does not exist", kUnavailable, "no_such_policy", {}});
+  if (context.catalog.find_policy(found->id, kKind, name) == nullptr) return AdminResult(no_such_policy());
   return propose(broker::ClearPolicy{std::move(vhost), kKind, name});
 }
 
@@ -150,16 +216,27 @@ RequestStep list_matching_policies(const JsonMap& arguments, const AdminContext&
 
 constexpr Argument kPolicyDefinition{.name = "definition", .type = ValueType::json, .accepted = kOnlyObjects};
 
-const std::initializer_list<Option> kPolicyOptions = {
-    {.name = "priority",
-     .value = "priority",
-     .meaning = "the matching policy with the highest priority applies (default: 0)",
-     .type = ValueType::any,
-     .accepted = {.kind = FieldKind::integer}},
-    {.name = "apply_to",
-     .value = "kind",
-     .meaning = "all, queues, exchanges, classic_queues, quorum_queues or streams (default: all)",
-     .accepted = one_of("all, queues, exchanges, classic_queues, quorum_queues, streams")}};
+constexpr Option kPolicyPriority{.name = "priority",
+                                 .value = "priority",
+                                 .meaning = "the matching policy with the highest priority applies (default: 0)",
+                                 .type = ValueType::any,
+                                 .accepted = {.kind = FieldKind::integer}};
+constexpr Option kPolicyTargets{
+    .name = "apply_to",
+    .value = "kind",
+    .meaning = "all, queues, exchanges, classic_queues, quorum_queues or streams (default: all)",
+    .accepted = one_of("all, queues, exchanges, classic_queues, quorum_queues, streams")};
+const std::initializer_list<Option> kPolicyOptions = {kPolicyPriority, kPolicyTargets};
+
+const ColumnSpecs kPreviewColumns = {"kind",
+                                     "name",
+                                     "type",
+                                     "change",
+                                     nullable("policy_before"),
+                                     nullable("policy_after"),
+                                     nullable("ignored_key"),
+                                     integer_column("replicas_lost"),
+                                     "harm"};
 
 const ColumnSpecs kPolicyColumns = {"vhost",
                                     "name",
@@ -186,6 +263,33 @@ const Operation kPolicyOperations[] = {
      .run = clear_policy<PolicyKind::user>,
      .required_tag = RequiredTag::policymaker,
      .routes = {{"DELETE", "/api/policies/{vhost}/{name}"}}},
+    {.name = "preview_policy",
+     .meaning =
+         "Shows what setting a policy would do to queues and exchanges, or clearing it if only the name is given",
+     .arguments =
+         {{"name"},
+          {"pattern", Presence::optional},
+          {.name = "definition", .presence = Presence::optional, .type = ValueType::json, .accepted = kOnlyObjects}},
+     .options = {kPolicyPriority, kPolicyTargets, {.name = "operator", .meaning = "it is an operator policy"}},
+     .takes_vhost = true,
+     .shape = ResultShape::rows,
+     .columns = kPreviewColumns,
+     .run = preview_policy,
+     .required_tag = RequiredTag::policymaker,
+     .routes = {{.method = "POST", .path = "/api/policies/{vhost}/{name}/preview", .id = "preview_policy"},
+                {.method = "POST",
+                 .path = "/api/operator-policies/{vhost}/{name}/preview",
+                 .preset = "operator=true",
+                 .tag = RequiredTag::administrator,
+                 .id = "preview_operator_policy"}}},
+    {.name = "preview_conversion",
+     .meaning = "Shows what convert_queue would do to the policy, the replicas and the messages of a queue",
+     .arguments = {{"queue"}, {.name = "type", .accepted = one_of("classic, quorum")}},
+     .takes_vhost = true,
+     .shape = ResultShape::rows,
+     .columns = kPreviewColumns,
+     .run = preview_queue_conversion,
+     .routes = {{"POST", "/api/queues/{vhost}/{queue}/convert/preview"}}},
     {.name = "list_policies",
      .meaning = "Lists the policies of a virtual host",
      .options = {{.name = "global", .meaning = "include all virtual hosts"}},

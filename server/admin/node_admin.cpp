@@ -53,9 +53,10 @@ std::optional<cluster::ForcedBoot> requested_boot(const Settings& settings) {
   return ForcedBoot(ForcedBoot::kWait_ms, std::move(removals));
 }
 
-manage::NodeReply import_reply(const manage::ImportRun& run) {
+manage::NodeReply import_reply(const manage::ImportRun& run, bool returns_counts) {
   if (!run.error().empty()) return manage::AdminError{run.error(), manage::kUnavailable, "import_failed", {}};
-  const std::vector<std::string>& warnings = run.warnings();
+  if (returns_counts) return manage::JsonReply{run.report().to_map()};
+  const std::vector<std::string> warnings = run.report().warnings();
   if (warnings.empty()) return Done{};
   return manage::JsonReply{JsonMap{{manage::kWarnings, JsonList(warnings.begin(), warnings.end())}}};
 }
@@ -173,9 +174,12 @@ void NodeAdmin::on(manage::ChangeCatalogTogether& request, Requester& from) {
 void NodeAdmin::on(manage::ImportDefinitions& request, Requester& from) {
   manage::ImportPlacement placement{identity_.self, static_cast<ShardIndex>(threads_.size()),
                                     settings_.session.queue_master_locator, settings_.session.queue_defaults};
+  // Clients of the HTTP API and load_definitions do not see the report.
+  for (const std::string& warning : request.report.warnings()) log({"admin: import: " + warning, LogLevel::warning});
+  manage::ImportRun run(std::move(request.commands), std::move(placement), random_identity(),
+                        std::move(request.report));
   continue_import(std::make_shared<Import>(
-      Import{manage::ImportRun(std::move(request.commands), std::move(placement), random_identity()), std::move(from),
-             std::move(request.registry_calls)}));
+      Import{std::move(run), std::move(from), std::move(request.registry_calls), request.returns_counts}));
 }
 
 void NodeAdmin::on(manage::ImportFile& request, Requester& from) {
@@ -187,23 +191,27 @@ void NodeAdmin::on(manage::ImportFile& request, Requester& from) {
   const auto reader = std::make_shared<manage::ImportReader>(std::move(request.json), context);
   offload(
       threads_.front()->context().get_executor(), [reader] { reader->parse(); },
-      [this, reader, from] { continue_reading(reader, from); },
+      [this, reader, from, returns_counts = request.returns_counts] { continue_reading(reader, from, returns_counts); },
       [from](std::string_view description) { from.answer(failure_by_exception(description)); });
 }
 
-void NodeAdmin::continue_reading(std::shared_ptr<manage::ImportReader> reader, Requester from) {
+void NodeAdmin::continue_reading(std::shared_ptr<manage::ImportReader> reader, Requester from, bool returns_counts) {
   if (reader->step())
-    return boost::asio::post(threads_.front()->context(), [this, reader, from = std::move(from)]() mutable {
-      continue_reading(std::move(reader), std::move(from));
-    });
-  const auto calls = std::make_shared<std::deque<registry::Call>>(reader->take_registry_calls());
+    return boost::asio::post(threads_.front()->context(),
+                             [this, reader, from = std::move(from), returns_counts]() mutable {
+                               continue_reading(std::move(reader), std::move(from), returns_counts);
+                             });
+  const auto import = std::make_shared<manage::ImportDefinitions>();
+  import->report = reader->take_report();
+  import->returns_counts = returns_counts;
+  import->registry_calls = reader->take_registry_calls();
   offload_if(
       true, threads_.front()->context().get_executor(), [reader] { return reader->take_result(); },
-      [this, calls, from](Result<std::vector<manage::ImportCommand>, std::string> commands) mutable {
+      [this, import, from](Result<std::vector<manage::ImportCommand>, std::string> commands) mutable {
         if (!commands)
           return from.answer(manage::AdminError{commands.error(), manage::kDataError, "invalid_definitions", {}});
-        manage::ImportDefinitions import{std::move(*commands), std::move(*calls)};
-        on(import, from);
+        import->commands = std::move(*commands);
+        on(*import, from);
       },
       [from](std::string_view description) { from.answer(failure_by_exception(description)); });
 }
@@ -228,10 +236,10 @@ void NodeAdmin::continue_import(const std::shared_ptr<Import>& import) {
             std::move(command));
   if (!import->run.is_finished() || !import->from.answer) return;
   const ReplyHandler answer = std::exchange(import->from.answer, nullptr);
-  if (!import->run.error().empty()) return answer(import_reply(import->run));
+  if (!import->run.error().empty()) return answer(import_reply(import->run, import->returns_counts));
   registry_calls_.run_all(std::move(import->registry_calls), [import, answer](const registry::MaybeError& error) {
     if (error) import->run.fail(error->text);
-    answer(import_reply(import->run));
+    answer(import_reply(import->run, import->returns_counts));
   });
 }
 

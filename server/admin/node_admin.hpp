@@ -156,10 +156,11 @@ class NodeAdmin {
     manage::ImportRun run;
     Requester from;
     std::deque<registry::Call> registry_calls;  // follow the commands, which may create their vhosts
-    std::size_t calls_in_turn = 0;              // of continue_import(), since this thread has last done other work
+    bool returns_counts = false;
+    std::size_t calls_in_turn = 0;  // of continue_import(), since this thread has last done other work
   };
   // Reads the next part of a file, and at its end starts the import. Other work of this thread runs in between.
-  void continue_reading(std::shared_ptr<manage::ImportReader> reader, Requester from);
+  void continue_reading(std::shared_ptr<manage::ImportReader> reader, Requester from, bool returns_counts);
   // Proposes the next commands, or answers the request after the last reply.
   void continue_import(const std::shared_ptr<Import>& import);
 

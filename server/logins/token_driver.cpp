@@ -7,7 +7,7 @@
 #include <stdexcept>
 #include <utility>
 
-#include "base/text/user_text.hpp"
+#include "manage/local/user_files.hpp"
 #include "server/clocks.hpp"
 
 namespace warren::server {
@@ -18,7 +18,8 @@ using access::BackendReply;
 // advanced.config can have the key itself.
 logins::SigningKey read_signing_key(const std::string& id, std::string_view value) {
   const bool is_key = value.starts_with('{') || value.find("-----BEGIN") != value.npos;
-  const FileContent text = is_key ? FileContent(std::string(value)) : read_user_text(std::string(value), kSettingsFileBytesMax);
+  const FileContent text = is_key ? FileContent(std::string(value))
+                                  : manage::read_user_text(std::string(value), manage::kSettingsFileBytesMax);
   if (!text) throw std::runtime_error(fmt::format("auth_oauth2.signing_keys.{}: {}", id, text.error().text));
   Result<logins::SigningKey, std::string> key = logins::SigningKey::from_text(*text);
   if (!key) throw std::runtime_error(fmt::format("auth_oauth2.signing_keys.{}: {}", id, key.error()));

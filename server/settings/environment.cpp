@@ -18,9 +18,10 @@ constexpr std::string_view kVariablePrefix = "RABBITMQ_";
 
 // Without one of these, the node might start with guest/guest, or listen on every address.
 constexpr std::string_view kSecurityVariables[] = {
-    "DEFAULT_USER", "DEFAULT_USER_FILE", "DEFAULT_PASS", "DEFAULT_PASS_FILE", "USERNAME", "PASSWORD",
-    "PASSWORD_FILE", "ERLANG_COOKIE", "ERLANG_COOKIE_FILE", "ERL_COOKIE", "ERL_COOKIE_FILE", "NODE_IP_ADDRESS",
-    "CONFIG_FILE", "CONFIG_FILES", "ADVANCED_CONFIG_FILE", "LOAD_DEFINITIONS", "DEFINITIONS_FILE"};
+    "DEFAULT_USER",     "DEFAULT_USER_FILE", "DEFAULT_PASS",  "DEFAULT_PASS_FILE",  "USERNAME",
+    "PASSWORD",         "PASSWORD_FILE",     "ERLANG_COOKIE", "ERLANG_COOKIE_FILE", "ERL_COOKIE",
+    "ERL_COOKIE_FILE",  "NODE_IP_ADDRESS",   "CONFIG_FILE",   "CONFIG_FILES",       "ADVANCED_CONFIG_FILE",
+    "LOAD_DEFINITIONS", "DEFINITIONS_FILE"};
 
 struct VariableRow {
   std::string_view name;
@@ -158,7 +159,8 @@ std::string_view reason_against_variable(std::string_view name) {
 
 }  // namespace
 
-Result<Done, std::string> Environment::read_file(std::string_view text, std::string_view file_name, std::vector<std::string>& notices) {
+Result<Done, std::string> Environment::read_file(std::string_view text, std::string_view file_name,
+                                                 std::vector<std::string>& notices) {
   const auto get = [this](const std::string& name) -> std::optional<std::string> {
     used_.insert(name);
     if (const auto found = from_file_.find(name); found != from_file_.end()) return found->second.value;

@@ -25,13 +25,14 @@ class Environment {
   // Reads a file of NAME=value lines. The environment takes precedence over it. Lines that only a shell could evaluate
   // add a notice, and have no effect. Returns an error if such a line sets credentials, the listen address or the
   // configuration files, and for a quote that is never closed.
-  Result<Done, std::string> read_file(std::string_view text, std::string_view file_name, std::vector<std::string>& notices);
+  Result<Done, std::string> read_file(std::string_view text, std::string_view file_name,
+                                      std::vector<std::string>& notices);
 
   // Returns an empty text if the variable is not set.
   std::string value(std::string_view name);
   // Returns the value, or else the content of the file that the variable with the suffix _FILE names, as Docker's
-  // secrets need it. Returns an error message if the value is not known: both are set, or that file is empty or cannot be
-  // read.
+  // secrets need it. Returns an error message if the value is not known: both are set, or that file is empty or cannot
+  // be read.
   Result<Secret, std::string> secret(std::string_view name);
   // Whether the variable was asked for, also by a setting that refers to it.
   bool is_used(std::string_view name) const;
@@ -60,7 +61,7 @@ class Environment {
 
   SettingsSource source_;
   std::map<std::string, FileVariable> from_file_;  // by the name as it is written
-  std::set<std::string> used_;  // full names
+  std::set<std::string> used_;                     // full names
 };
 
 }  // namespace warren::server

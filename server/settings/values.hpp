@@ -29,7 +29,6 @@ inline constexpr std::uint64_t kSizeBytesMax = std::numeric_limits<std::int64_t>
 // Returns the text without blanks around it.
 std::string_view trimmed(std::string_view text);
 
-
 // Returns "from 1 to 10" or "of at least 1". A maximum that only prevents an overflow is mentioned only if the value
 // has exceeded it.
 template <class Number>

@@ -139,9 +139,10 @@ void MessageJob::select(broker::FoundMessage found, const JobContext& context) {
         destination->is_partition() ? broker::message_slot(destination->name, *found.message) : std::nullopt;
     destination = &broker::choose_partition(catalog, *destination, slot, batch_.size());
     const bool redelivered = found.redelivered || removal.position < context.queues.copied_end(queue_.id);
+    const auto origin =
+        catalog.has_feature(kGuardedMoves) ? broker::PublishOrigin::moved : broker::PublishOrigin::migration;
     publisher_.publish(context.publisher, *destination,
-                       {broker::without_recent_deaths(std::move(found.message)), redelivered, batch_.size(),
-                        broker::PublishOrigin::broker},
+                       {broker::without_recent_deaths(std::move(found.message)), redelivered, batch_.size(), origin},
                        context.now.instant_ms, context.effects.queue_commands);
     batch_.push_back({found.place.level, removal, destination->ref.id});
   }

@@ -80,7 +80,7 @@ void message_fields(Of<broker::Enqueue> auto& item, auto& visit) {
   visit.channel(item.channel);
   visit.number(item.sequence);
   visit.flag_and_route(item.redelivered, item.route);
-  visit.choice(item.origin, broker::PublishOrigin::broker);
+  visit.choice(item.origin, broker::PublishOrigin::moved);
   if (!item.is_numbered()) return;
   visit.flag(item.starts);
   visit.flag(item.is_awaited);

@@ -20,5 +20,6 @@ base_tests = files(
   'table_hash_test.cpp',
   'text/json_test.cpp',
   'text/url_test.cpp',
+  'text/user_text_test.cpp',
   'text/utf8_test.cpp',
 )

@@ -68,6 +68,7 @@ CommandRun::CommandRun(const Invocation& invocation, NodeClient& client, const T
 int CommandRun::run() {
   if ((is("stop") || is("shutdown")) && !invocation_.common.is_dry_run) return stop();
   print_banner();
+  if (const std::optional<manage::OperationRequest> preview = preview_request()) return run_with_preview(*preview);
   if (invocation_.common.is_dry_run) {
     environment_.err("This was a dry run: nothing was sent to the node.\n");
     return manage::kOk;
@@ -76,8 +77,7 @@ int CommandRun::run() {
   if (is("await_startup")) return await_startup();
   if (is("await_online_nodes")) return await_online_nodes();
   if (is("await_online_synchronized_mirror")) return await_in_sync_mirrors();
-  if (is("add_member") || is("delete_member") || is("add_replica") || is("delete_replica") || is("convert_queue"))
-    return change_members();
+  if (is("add_member") || is("delete_member") || is("add_replica") || is("delete_replica")) return change_members();
   if (is("join_cluster") || is("change_cluster_node_type")) return join_cluster();
   if (is("force_boot") || is("forget_cluster_node")) return run_even_if_stopped();
   if (is("sync_queue")) return sync_queue();
@@ -126,7 +126,8 @@ int CommandRun::request_and_print(JsonMap arguments) {
   accept_incomplete(*answer);
   if (!*answer) {
     AdminError& failure = answer->error();
-    if (is("delete_queue") && failure.kind == "not_found")
+    // AMQP has the same code for a queue whose node is down.
+    if (is("delete_queue") && failure.kind == "not_found" && failure.message.find("home node") == std::string::npos)
       failure = {"Queue not found", manage::kUsage, "not_found", {}};
     return print_error(failure);
   }

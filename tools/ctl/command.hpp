@@ -47,6 +47,9 @@ class CommandRun {
   // Polls placement_status and shows the progress, until outcome(status) returns an exit code.
   int await_moves(const std::function<std::optional<int>(const JsonMap& status)>& outcome);
   void print_plan(const JsonMap& plan, const JsonList& shares);
+  // Returns the request that predicts the effect of this command; nullopt: there is none.
+  std::optional<manage::OperationRequest> preview_request() const;
+  int run_with_preview(const manage::OperationRequest& request);
   int check_port_connectivity();
   int export_definitions();
   int import_definitions();
@@ -68,7 +71,7 @@ class CommandRun {
 
   // Replaces the error of a listing that some nodes did not answer with the other rows, and prints a warning.
   void accept_incomplete(manage::AdminResult& result);
-  // Prints the warnings of a result that has nothing else, and removes them.
+  // Prints the warnings of a result, and empties it if it has nothing else.
   void print_warnings(JsonValue& result);
   void print_banner();
   // Prints a progress line, unless --quiet is set.

@@ -11,7 +11,9 @@ namespace {
 
 using manage::limits::kDefinitionsBytesMax;
 
-manage::AdminError file_error(const FileContent& file) { return {file.error().text, manage::kDataError, "bad_file", {}}; }
+manage::AdminError file_error(const FileContent& file) {
+  return {file.error().text, manage::kDataError, "bad_file", {}};
+}
 
 // Returns a line such as "Created queues: 2, bindings: 1", or nothing if there are no counts.
 std::string counts_line(std::string_view label, const JsonMap& counts) {
@@ -60,7 +62,8 @@ int CommandRun::import_definitions() {
   print_warnings(**answer);
   if (!report.is_object()) return manage::kOk;
   if (invocation_.common.format == Format::json) print(report);
-  for (const auto& [key, label] : {std::pair{"created", "Created"}, std::pair{"existing", "Already existing"}})
+  for (const auto& [key, label] :
+       {std::pair{"created", "Created"}, std::pair{"replaced", "Replaced"}, std::pair{"existing", "Already existing"}})
     if (const std::string line = counts_line(label, map_of(report.get_object(), key)); !line.empty())
       print_progress(line);
   return manage::kOk;

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/text/user_text.hpp"
+#include "manage/local/user_files.hpp"
 #include "tools/ctl/invocation.hpp"
 #include "tools/ctl/node/http_client.hpp"
 #include "tools/ctl/node/node_client.hpp"
@@ -39,7 +39,7 @@ struct ToolEnvironment {
   // See possible_data_directories().
   std::function<std::vector<std::string>()> data_directories = {};
 
-  FileContent read_text(const std::string& path, std::size_t bytes_max = kSettingsFileBytesMax) const {
+  FileContent read_text(const std::string& path, std::size_t bytes_max = manage::kSettingsFileBytesMax) const {
     return to_user_text(read_file(path, bytes_max), path);
   }
 };

@@ -37,7 +37,7 @@ std::string_view lost_protection(const ReplicatedCatalog& catalog, const QueueDe
   };
   QueueDefinition converted = queue;
   converted.type = type;
-  converted.group.edit().is_converted = true;
+  converted.group.edit() = {.is_converted = true};
   const QueueSettings before = settings_for(queue);
   const QueueSettings after = settings_for(converted);
   if (before.dead_letter && !after.dead_letter) return "dead-letter-exchange";
@@ -58,6 +58,8 @@ bool may_await_better_copy(const ReplicatedCatalog& catalog, const QueueDefiniti
   return !queue.mirrors.empty() || !queue.retained->former_mirrors.empty() ||
          (is_any_down && catalog.has_mirror_policy(queue.ref.id));
 }
+
+}  // namespace
 
 CheckError check_convertible(const ReplicatedCatalog& catalog, const QueueDefinition& queue, QueueType type) {
   const std::string& vhost = catalog.vhost(queue.vhost)->name;
@@ -97,8 +99,6 @@ CheckError check_convertible(const ReplicatedCatalog& catalog, const QueueDefini
         "none of its mirrors is in sync, and another node may hold a more recent replica; wait for a mirror to sync");
   return {};
 }
-
-}  // namespace
 
 CheckError ReplicatedCatalog::MemberCommands::execute(const SetMember& command) {
   QueueRecord* queue = catalog_.topology_.queue(command.queue);

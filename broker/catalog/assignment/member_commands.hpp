@@ -10,6 +10,9 @@
 
 namespace warren::broker {
 
+// Returns why the queue cannot get this type now. Requires: it has another one.
+CheckError check_convertible(const ReplicatedCatalog& catalog, const QueueDefinition& queue, QueueType type);
+
 // Lives for one command.
 class ReplicatedCatalog::MemberCommands {
  public:

@@ -93,7 +93,9 @@ void choose_members(const ReplicatedCatalog& catalog, QueueDefinition& queue) {
   queue.mirrors = further_members(catalog, queue, {queue.owner});
   queue.in_sync.clear();
   const std::size_t size = initial_size_of(catalog, queue);
+  const bool has_default_type = queue.group->has_default_type;
   queue.group = {};
+  if (has_default_type) queue.group.edit().has_default_type = true;
   if (size != kDefaultGroupSize) queue.group.edit().wanted_size = static_cast<std::uint8_t>(size);
   // A node that has never started may never do so. As a member it would count for the majority without ever helping to
   // reach it.

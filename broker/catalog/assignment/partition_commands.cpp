@@ -109,6 +109,7 @@ void ReplicatedCatalog::PartitionCommands::add_partition(QueueRecord& first) {
   added.arguments = model.arguments;
   added.type = model.type;
   if (model.group->wanted_size != 0) added.group.edit().wanted_size = model.group->wanted_size;
+  if (model.group->has_default_type) added.group.edit().has_default_type = true;
   added.owner = choose_owner(model);
   if (!added.owner) added.owner = model.owner;
   // The partitions on one node go to different shards, so that they use several cores.

@@ -153,6 +153,7 @@ void fields(IsOne<MemberGroup> auto& group, Visitor& visit) {
   visit.flag(30, group.is_converted);
   visit.number(31, group.wanted_size);
   visit.number(32, group.vacant_seats);
+  visit.flag(33, group.has_default_type);
 }
 
 template <class Visitor>

@@ -128,10 +128,12 @@ const PolicyDefinition* ReplicatedCatalog::find_policy(VhostId vhost, PolicyKind
 
 PolicyList& ReplicatedCatalog::policies_of(VhostId vhost) const { return tenants_.vhost(vhost)->policies; }
 
+void ReplicatedCatalog::update_policy(VhostId vhost, PolicyList::Match& match, const PolicyList::Target& target) const {
+  policies_of(vhost).update(match, target, !has_feature(kFullPolicySearch));
+}
+
 const EffectivePolicy* ReplicatedCatalog::policy_of(const QueueRecord& queue) const {
-  // A delayed queue has the policy of its exchange.
-  const auto type = queue.definition.is_delayed() ? std::nullopt : std::optional(queue.definition.type);
-  policies_of(queue.definition.vhost).update(queue.policy, queue.definition.name, type);
+  update_policy(queue.definition.vhost, queue.policy, PolicyList::target_of(queue.definition));
   return queue.policy.policy.get();
 }
 
@@ -141,14 +143,24 @@ PolicyList::EffectivePolicyPtr ReplicatedCatalog::policy_of(QueueId queue) const
 }
 
 PolicyList::EffectivePolicyPtr ReplicatedCatalog::policy_of(const Exchange& exchange) const {
-  policies_of(exchange.definition.vhost).update(exchange.policy, exchange.definition.name, std::nullopt);
+  update_policy(exchange.definition.vhost, exchange.policy, {exchange.definition.name});
   return exchange.policy.policy;
 }
 
 PolicyList::EffectivePolicyPtr ReplicatedCatalog::policy_for_queue(const QueueDefinition& wanted) const {
+  return match_policies(wanted.vhost, {wanted.name, wanted.type, wanted.group->has_default_type}).policy;
+}
+
+PolicyList::Match ReplicatedCatalog::match_policies(VhostId id, const PolicyList::Target& target) const {
   PolicyList::Match match;
-  if (vhost(wanted.vhost) != nullptr) policies_of(wanted.vhost).update(match, wanted.name, wanted.type);
-  return match.policy;
+  if (vhost(id) != nullptr) update_policy(id, match, target);
+  return match;
+}
+
+bool ReplicatedCatalog::may_lack_policy(QueueId queue) const {
+  const QueueRecord* found = topology_.queue(queue);
+  if (found != nullptr) policy_of(*found);
+  return found != nullptr && found->policy.is_incomplete;
 }
 
 // The default exchange has no alternate exchange.

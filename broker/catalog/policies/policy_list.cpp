@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "base/work_budget.hpp"
+#include "broker/definitions/definitions.hpp"
 #include "broker/definitions/mirror_keys.hpp"
 
 namespace warren::broker {
@@ -34,6 +35,30 @@ amqp::Table merge_policies(const amqp::Table& user, const amqp::Table& operators
   }
   all.sort_and_dedupe();
   return all;
+}
+
+// Changes the settings of a quorum queue so that it keeps every message that a classic queue would keep under the
+// policy `classic`. It takes no limit from that policy, so it also keeps everything that it would keep in RabbitMQ.
+// `is_shadowed`: the classic queue would have `own` too if it had not `classic`, which therefore exempts it from
+// limits.
+void keep_like_classic(amqp::Table& own, const amqp::Table& classic, bool is_shadowed) {
+  const auto copy = [&](std::string_view key) {
+    if (const Value* value = classic.find(key)) own.set(key, *value);
+  };
+  if (own.find("dead-letter-exchange") == nullptr && classic.find("dead-letter-exchange") != nullptr) {
+    copy("dead-letter-exchange");
+    copy("dead-letter-routing-key");
+  }
+  if (const Value* overflow = own.find("overflow"); overflow == nullptr || *overflow == Value("drop-head"))
+    copy("overflow");
+  if (!is_shadowed) return;
+  for (const std::string_view key : {"message-ttl", "expires", "max-length", "max-length-bytes"}) {
+    const Value* limit = classic.find(key);
+    if (limit == nullptr)
+      own.erase(key);
+    else if (own.find(key) != nullptr && amqp::as_integer(*limit) > amqp::as_integer(*own.find(key)))
+      copy(key);
+  }
 }
 
 bool same(const PolicyDefinition& a, const PolicyDefinition& b) {
@@ -84,45 +109,65 @@ bool PolicyList::clear(PolicyKind kind, std::string_view name) {
 
 void PolicyList::drop_cached(const StoredPolicy& held) {
   std::erase(by_priority_[static_cast<std::size_t>(held.definition.kind)], &held);
-  std::erase_if(effective_, [&](const auto& one) { return one.first.first == &held || one.first.second == &held; });
+  std::erase_if(effective_, [&](const auto& one) { return one.first.first.has(held) || one.first.second.has(held); });
   with_mirrors_ -= count_of(kMirrorModeKey, held.definition);
   with_partitions_ -= count_of(kPartitionsKey, held.definition);
   with_alternate_ -= count_of(kAlternateExchangeKey, held.definition);
   ++version_;
 }
 
-void PolicyList::update(Match& match, std::string_view name, std::optional<QueueType> queue) {
-  if (match.version == version_) return;
-  const std::int64_t began = WorkBudget::spent_by_thread();
-  match.policy = find_effective(name, queue);
-  match.version = version_;
-  match.units = WorkBudget::spent_by_thread() - began;
+PolicyList::Target PolicyList::target_of(const QueueDefinition& queue) {
+  // A delayed queue has the policy of its exchange.
+  return {queue.name, queue.is_delayed() ? std::nullopt : std::optional(queue.type), queue.group->has_default_type};
 }
 
-const PolicyList::StoredPolicy* PolicyList::find_match(PolicyKind kind, std::string_view name,
-                                                       std::optional<QueueType> queue) const {
-  const std::int64_t end = WorkBudget::spent_by_thread() + kNameUnitsMax;
+void PolicyList::update(Match& match, const Target& target, bool has_former_limit) {
+  if (match.version == version_ && match.has_former_limit == has_former_limit) return;
+  const std::int64_t began = WorkBudget::spent_by_thread();
+  match = {.version = version_, .has_former_limit = has_former_limit};
+  match.policy = find_effective(target, match);
+  match.units = static_cast<std::uint32_t>(WorkBudget::spent_by_thread() - began);
+}
+
+const PolicyList::StoredPolicy* PolicyList::find_match(PolicyKind kind, const Target& target, Match& match) const {
+  const std::int64_t end =
+      WorkBudget::spent_by_thread() + (match.has_former_limit ? kFormerNameUnitsMax : kNameUnitsMax);
   for (const StoredPolicy* held : by_priority_[static_cast<std::size_t>(kind)]) {
+    if (!held->pattern || !is_applicable(held->definition, target.queue)) continue;
     const std::int64_t units = std::min(end - WorkBudget::spent_by_thread(), Regex::kSearchUnitsMax);
-    if (units <= 0) break;
-    if (held->pattern && is_applicable(held->definition, queue) && held->pattern->matches(name, units)) return held;
+    const std::optional<bool> matches = units <= 0 ? std::nullopt : held->pattern->try_match(target.name, units);
+    if (matches.value_or(false)) return held;
+    match.is_incomplete |= !matches;
   }
   return nullptr;
 }
 
-PolicyList::EffectivePolicyPtr PolicyList::find_effective(std::string_view name, std::optional<QueueType> queue) {
-  const StoredPolicy* user = find_match(PolicyKind::user, name, queue);
-  const StoredPolicy* operators = find_match(PolicyKind::operators, name, queue);
-  if (user == nullptr && operators == nullptr) return {};
-  EffectivePolicyPtr& made = effective_[{user, operators}];
-  if (made == nullptr) {
-    static const PolicyDefinition kNone;
-    const PolicyDefinition& of_user = user == nullptr ? kNone : user->definition;
-    const PolicyDefinition& of_operators = operators == nullptr ? kNone : operators->definition;
-    made = std::make_shared<const EffectivePolicy>(
-        EffectivePolicy{of_user.name, of_operators.name, merge_policies(of_user.definition, of_operators.definition)});
-  }
-  return made;
+PolicyList::Selection PolicyList::select(PolicyKind kind, const Target& target, Match& match) const {
+  const StoredPolicy* own = find_match(kind, target, match);
+  if (!target.has_default_type) return {own};
+  const StoredPolicy* of_classic = find_match(kind, {target.name, QueueType::classic}, match);
+  return {own, of_classic == own ? nullptr : of_classic};
+}
+
+amqp::Table PolicyList::Selection::settings() const {
+  amqp::Table settings = own == nullptr ? amqp::Table() : own->definition.definition;
+  if (of_classic != nullptr)
+    keep_like_classic(settings, of_classic->definition.definition,
+                      own != nullptr && is_applicable(own->definition, QueueType::classic));
+  return settings;
+}
+
+PolicyList::EffectivePolicyPtr PolicyList::find_effective(const Target& target, Match& match) {
+  const Selection user = select(PolicyKind::user, target, match);
+  const Selection operators = select(PolicyKind::operators, target, match);
+  if (user == Selection() && operators == Selection()) return {};
+  const auto [found, is_new] = effective_.try_emplace({user, operators});
+  if (!is_new) return found->second;
+  const auto name_of = [](const Selection& one) { return one.own == nullptr ? "" : one.own->definition.name; };
+  EffectivePolicy policy{name_of(user), name_of(operators), merge_policies(user.settings(), operators.settings())};
+  if (user.own != nullptr || operators.own != nullptr || !policy.settings.empty())
+    found->second = std::make_shared<const EffectivePolicy>(std::move(policy));
+  return found->second;
 }
 
 }  // namespace warren::broker

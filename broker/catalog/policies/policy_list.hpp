@@ -15,22 +15,36 @@
 
 namespace warren::broker {
 
+struct QueueDefinition;
+
 // All names with the same effective policy share one object, which stays the same until that policy changes. A
 // comparison of pointers therefore shows whether a queue is affected.
 class PolicyList {
  public:
   using EffectivePolicyPtr = std::shared_ptr<const EffectivePolicy>;
 
-  // The searches for one name in the policies of one kind, in units of WorkBudget. Policies that come after this much
-  // work do not match.
-  static constexpr std::int64_t kNameUnitsMax = 2 * Regex::kSearchUnitsMax;
+  // The searches for one name in the policies of one kind, in units of WorkBudget. The most policies that a vhost can
+  // have need a small part of it with ordinary patterns. check_policy_search() refuses a name that needs more.
+  static constexpr std::int64_t kNameUnitsMax = 100 * Regex::kSearchUnitsMax;
+  // The limit without the feature kFullPolicySearch.
+  static constexpr std::int64_t kFormerNameUnitsMax = 2 * Regex::kSearchUnitsMax;
+
+  // An object that policies may match.
+  struct Target {
+    std::string_view name;
+    std::optional<QueueType> queue = {};  // the type of the queue; none: it is an exchange
+    bool has_default_type = false;        // see MemberGroup
+  };
+  static Target target_of(const QueueDefinition& queue);
 
   // The effective policy that was last found for one object. It depends only on the name and the policies, so it is
   // found when it is needed, and a change of the policies visits no object.
   struct Match {
     EffectivePolicyPtr policy = {};  // null: none
     std::uint64_t version = 0;       // of the list; 0: not searched yet
-    std::int64_t units = 0;          // the work of the search
+    std::uint32_t units = 0;         // the work of the search
+    bool is_incomplete = false;      // a limit has ended the search in a pattern that might have matched
+    bool has_former_limit = false;
   };
 
   // Returns null for an unknown policy. Valid until that policy changes.
@@ -39,9 +53,8 @@ class PolicyList {
   bool set(PolicyDefinition policy);
   bool clear(PolicyKind kind, std::string_view name);
 
-  // Makes `match` current for the name. `queue`: the type of the queue that has it; none: an exchange has it. Not
-  // const: it caches merged policies.
-  void update(Match& match, std::string_view name, std::optional<QueueType> queue);
+  // Makes `match` current for the target. Not const: it caches merged policies.
+  void update(Match& match, const Target& target, bool has_former_limit = false);
 
   // Whether any policy has the key for mirrors, for partitions, or for an alternate exchange.
   bool sets_mirrors() const { return with_mirrors_ != 0; }
@@ -63,17 +76,28 @@ class PolicyList {
   };
   using Key = std::pair<PolicyKind, std::string>;
 
-  EffectivePolicyPtr find_effective(std::string_view name, std::optional<QueueType> queue);
-  const StoredPolicy* find_match(PolicyKind kind, std::string_view name, std::optional<QueueType> queue) const;
+  // The policies of one kind from which a target takes its settings.
+  struct Selection {
+    const StoredPolicy* own = nullptr;
+    const StoredPolicy* of_classic = nullptr;  // with a default type: the one that a classic queue would have instead
+    friend auto operator<=>(const Selection&, const Selection&) = default;
+
+    bool has(const StoredPolicy& held) const { return own == &held || of_classic == &held; }
+    amqp::Table settings() const;
+  };
+
+  EffectivePolicyPtr find_effective(const Target& target, Match& match);
+  Selection select(PolicyKind kind, const Target& target, Match& match) const;
+  const StoredPolicy* find_match(PolicyKind kind, const Target& target, Match& match) const;
   void drop_cached(const StoredPolicy& held);
 
   std::map<Key, std::unique_ptr<StoredPolicy>> policies_;
-  std::vector<const StoredPolicy*> by_priority_[2];  // by kind; the first match is effective
-  std::map<std::pair<const StoredPolicy*, const StoredPolicy*>, EffectivePolicyPtr> effective_;
-  std::uint64_t version_ = 1;        // grows with every change
-  std::size_t with_mirrors_ = 0;     // number of policies with that key
-  std::size_t with_partitions_ = 0;  // likewise
-  std::size_t with_alternate_ = 0;   // likewise
+  std::vector<const StoredPolicy*> by_priority_[2];                          // by kind; the first match is effective
+  std::map<std::pair<Selection, Selection>, EffectivePolicyPtr> effective_;  // by user and operator policies
+  std::uint64_t version_ = 1;                                                // grows with every change
+  std::size_t with_mirrors_ = 0;                                             // number of policies with that key
+  std::size_t with_partitions_ = 0;                                          // likewise
+  std::size_t with_alternate_ = 0;                                           // likewise
 };
 
 }  // namespace warren::broker

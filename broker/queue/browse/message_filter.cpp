@@ -6,6 +6,7 @@
 #include <charconv>
 #include <cstring>
 #include <optional>
+#include <utility>
 
 #include "amqp/properties.hpp"
 
@@ -43,15 +44,6 @@ bool meets(const PropertiesView& properties, const HeaderCondition& wanted) {
   return value && is_printed_as(*value, wanted.value);
 }
 
-std::optional<std::uint64_t> time_of(const PropertiesView& properties) {
-  const std::optional<amqp::Value> header = amqp::find_in_table(properties.headers, "x-death");
-  const amqp::Array* deaths = header ? header->get<amqp::Array>() : nullptr;
-  const amqp::Table* newest = deaths == nullptr || deaths->empty() ? nullptr : deaths->front().get<amqp::Table>();
-  const amqp::Value* time = newest == nullptr ? nullptr : newest->find("time");
-  if (time != nullptr && time->get<amqp::Timestamp>() != nullptr) return time->get<amqp::Timestamp>()->seconds;
-  return properties.has(amqp::Property::timestamp) ? std::optional(properties.timestamp) : std::nullopt;
-}
-
 // memmem takes linear time for every input, but first builds a table that costs more than the search of a short text.
 bool has_part(std::string_view text, std::string_view part) {
   constexpr std::size_t kShortTextBytes = 256;
@@ -76,15 +68,13 @@ bool MessageFilter::matches(Position position, std::string_view key, std::string
   if (!routing_key.empty() && key != routing_key) return false;
   if (!std::ranges::all_of(headers, [&](const HeaderCondition& wanted) { return may_have(properties, wanted.value); }))
     return false;
-  const bool needs_time = before_s != 0 || since_s != 0;
   PropertiesView view;
-  if ((needs_time || !headers.empty()) && !amqp::scan_properties(properties, view)) return false;
+  if (!headers.empty() && !amqp::scan_properties(properties, view)) return false;
   if (!std::ranges::all_of(headers, [&](const HeaderCondition& wanted) { return meets(view, wanted); })) return false;
-  if (needs_time) {
-    std::optional<std::uint64_t> time = time_of(view);
-    if (const std::optional<WallSeconds> arrived_s = arrivals.time_of(position))
-      time = std::min(time.value_or(UINT64_MAX), static_cast<std::uint64_t>(*arrived_s));
-    if (!time || *time < since_s || (before_s != 0 && *time >= before_s)) return false;
+  if (before_s != 0 || since_s != 0) {
+    const std::optional<WallSeconds> arrived_s = arrivals.time_of(position);
+    if (!arrived_s || std::cmp_less(*arrived_s, since_s)) return false;
+    if (before_s != 0 && std::cmp_greater_equal(*arrived_s, before_s)) return false;
   }
   return has_part(body, body_text);
 }

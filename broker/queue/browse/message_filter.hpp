@@ -30,8 +30,8 @@ struct MessageFilter {
   std::vector<HeaderCondition> headers = {};
   std::string routing_key = {};
   std::string body_text = {};  // occurs anywhere in the body
-  // Bounds on the message's time, in seconds since 1970. That is the time of its arrival in the queue, unless its
-  // newest x-death entry, or else its timestamp property, is earlier. A message without any time matches no bound.
+  // Bounds on the time of the message's arrival in the queue, in seconds since 1970. Its publisher's timestamp does not
+  // count. A message whose arrival was not recorded matches no bound.
   std::uint64_t before_s = 0;
   std::uint64_t since_s = 0;
   ArrivalTimes arrivals = {};  // of the scanned queue; set by its owner, and not sent between nodes

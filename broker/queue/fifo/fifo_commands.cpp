@@ -64,7 +64,10 @@ FifoQueue::Admission FifoQueue::check_limits(Enqueue& enqueue, const Now& now, Q
     if (rule->prepare_limits(*limits_, *enqueue.message)) blocked_by_ = Blocker::requeue_in_batch;
   discard_expired_if_room(now.instant_ms, effects);
   const bool is_migrated = enqueue.origin == PublishOrigin::migration;
-  if (!limits_->admit(*enqueue.message, is_migrated, messages_.ready().size(), messages_.ready().body_bytes())) {
+  const bool lacks_room =
+      enqueue.origin == PublishOrigin::moved && !limits_->has_room(*enqueue.message, limited_length());
+  if (lacks_room ||
+      !limits_->admit(*enqueue.message, is_migrated, messages_.ready().size(), messages_.ready().body_bytes())) {
     nack(enqueue);
     return Admission::rejected;
   }

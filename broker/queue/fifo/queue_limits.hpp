@@ -55,6 +55,10 @@ class QueueLimits {
   bool rejects(const Message& message, std::size_t count, std::uint64_t body_bytes) const {
     return overflow_ != Overflow::drop_head && is_exceeded(count + 1, body_bytes + message.body_bytes());
   }
+  // Whether the message fits without displacing another, whatever the overflow mode.
+  bool has_room(const Message& message, Length length) const {
+    return !is_exceeded(length.count + 1, length.body_bytes + message.body_bytes());
+  }
   // Must be called for every publish. Returns false only for a message migrated from another broker: if it does not
   // fit, or if it would be queued behind a newer message, which drop-head would then drop first.
   bool admit(const Message& message, bool is_migrated, std::size_t count, std::uint64_t body_bytes) {

@@ -53,11 +53,13 @@ void StreamQueue::on_request(QueueCommand& command, const Now& now, QueueEffects
         {inspect->session, InspectReply{ref, inspect->channel, count, static_cast<std::uint32_t>(reader_count())}});
   if (const auto* barrier = std::get_if<Barrier>(&command))
     return effects.events.push_back({barrier->session, BarrierPassed{ref}});
-  // Like RabbitMQ, this ignores if-unused and if-empty.
+  // RabbitMQ ignores the conditions, and so deletes what the client wanted to keep.
   if (const auto* request = std::get_if<Delete>(&command)) {
-    Delete unconditional = *request;
-    unconditional.if_unused = unconditional.if_empty = false;
-    return effects.accept_deletion(ref, unconditional, count);
+    using Status = DeleteReply::DeleteStatus;
+    const bool is_in_use = request->if_unused && reader_count() != 0;
+    if (!is_in_use && !(request->if_empty && count != 0)) return effects.accept_deletion(ref, *request, count);
+    return effects.events.push_back(
+        {request->session, DeleteReply{ref, request->channel, is_in_use ? Status::in_use : Status::not_empty, count}});
   }
   // Sessions refuse the other requests themselves.
   reply_undeliverable(ref, command, effects.events);

@@ -27,9 +27,13 @@ QueueType wanted_type(const QueueDefinition& wanted, QueueType default_type) {
 }
 
 void add_defaults(const Catalog& catalog, const QueueDefaults& defaults, QueueDefinition& queue) {
+  const bool is_quorum = queue.type == QueueType::quorum;
+  // An import may bring the mark along.
+  const bool is_by_default = queue.group->has_default_type || queue.arguments.find(kQueueTypeArgument) == nullptr;
+  const bool is_marked = is_quorum && is_by_default && catalog.has_feature(kDefaultTypeMarks);
+  if (is_marked != queue.group->has_default_type) queue.group.edit().has_default_type = is_marked;
   if (!queue.has_members()) return;
   queue.arguments.set(kQueueTypeArgument, queue_type_name(queue.type));
-  const bool is_quorum = queue.type == QueueType::quorum;
   if (is_quorum) add_quorum_arguments(defaults, queue.arguments);
   std::int64_t size = is_quorum ? defaults.quorum_members : 0;
   if (const PolicyList::EffectivePolicyPtr policy = catalog.policy_for_queue(queue))

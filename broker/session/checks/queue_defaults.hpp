@@ -23,7 +23,7 @@ QueueType wanted_type(const QueueDefinition& wanted, QueueType default_type);
 
 // Gives a new queue with members its x-queue-type, and the number of members that counts if no argument names one. A
 // quorum queue also gets the node's delivery limit and priorities as arguments. So all members agree on them, and a
-// change of the settings leaves existing queues as they are.
+// change of the settings leaves existing queues as they are. Sets MemberGroup::has_default_type.
 void add_defaults(const Catalog& catalog, const QueueDefaults& defaults, QueueDefinition& queue);
 
 }  // namespace warren::broker::session

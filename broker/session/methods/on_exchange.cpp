@@ -63,6 +63,7 @@ MethodError on(MethodContext& ctx, const amqp::ExchangeDeclare& method) {
     if (existing == nullptr) {
       if (MethodError failure = check_creation(ctx, wanted)) return failure;
       if (MethodError failure = check_no_deduplication(wanted, session.vhost_name)) return failure;
+      if (MethodError failure = check_policy_search(ctx.step.catalog, session.vhost, wanted.name, {})) return failure;
       ctx.propose(DeclareExchange{std::move(wanted)});
       return {};
     }

@@ -125,6 +125,8 @@ MethodError declare_new(MethodContext& ctx, QueueDefinition wanted) {
     return precondition_failed("Cannot declare a server-named queue for type " +
                                std::string(queue_type_info(wanted.type).erlang_name));
   if (MethodError failure = check_new_queue(wanted, session.vhost_name)) return failure;
+  if (MethodError failure = check_policy_search(ctx.step.catalog, wanted.vhost, wanted.name, wanted.type))
+    return failure;
   add_defaults(ctx.step.catalog, ctx.step.settings.queue_defaults, wanted);
   if (wanted.arguments.find(kPartitionsArgument) != nullptr)
     if (MethodError failure = check_partitionable(wanted, session.vhost_name, ctx.step.catalog.feature_level()))

@@ -34,7 +34,9 @@ async function importFile(file, report) {
   }
   timer = setTimeout(poll, POLL_MS);
   try {
-    await request("POST", inVhost("definitions"), file);
+    const response = await request("POST", `${inVhost("definitions")}?report=true`, file);
+    /** @type {{warnings: string[]}} */ const { warnings } = await response.json();
+    if (warnings.length > 0) return ["Definitions imported, with exceptions:", ...warnings.slice(0, 20)].join("\n");
   } finally {
     clearTimeout(timer);
     timer = 0;

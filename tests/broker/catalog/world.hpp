@@ -24,7 +24,7 @@ inline amqp::Table table(std::vector<std::pair<std::string, amqp::Value>> entrie
 inline PolicyList::EffectivePolicyPtr policy_for(PolicyList& list, std::string_view name,
                                                  std::optional<QueueType> queue = QueueType::classic) {
   PolicyList::Match match;
-  list.update(match, name, queue);
+  list.update(match, {name, queue});
   return match.policy;
 }
 

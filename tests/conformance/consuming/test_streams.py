@@ -42,11 +42,13 @@ def test_invalid_segment_size_is_refused(broker):
 
 
 @pytest.mark.checklist("amqp", 166)
-def test_delete_ignores_its_conditions(broker):
-    """Deleting a stream ignores if-unused and if-empty."""
+@pytest.mark.target_only
+def test_delete_checks_its_conditions(broker):
+    """Deleting a stream with if-unused or if-empty fails with 406 while it has a reader or a message (RabbitMQ: deletes)."""
     channel, queue = stream(broker, b"a")
+    broker.channel().expect_refusal("queue.delete", 406, queue=queue, if_empty=True)
     channel.consume(queue)
-    broker.channel().call("queue.delete", queue=queue, if_unused=True, if_empty=True)
+    broker.channel().expect_refusal("queue.delete", 406, queue=queue, if_unused=True)
 
 
 @pytest.mark.checklist("amqp", 169)

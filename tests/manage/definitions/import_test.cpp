@@ -17,7 +17,7 @@ std::string error_of(std::string_view json, std::string_view only = {}) {
 }  // namespace
 
 TEST_CASE("files of every version are imported, and their export is imported without a difference") {
-  for (const std::string_view file : {kVersion38, kVersion311, kVersion40, std::string_view("{}")}) {
+  for (const std::string_view file : {kVersion38, kVersion311, kVersion40}) {
     broker::Catalog catalog;
     import_file(catalog, file);
     const std::string first = exported(catalog);

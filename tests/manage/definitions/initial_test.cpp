@@ -20,15 +20,10 @@ TEST_CASE("the commands create the definitions of all files in a new catalog") {
 }
 
 TEST_CASE("an error names the file and the definition") {
-  const auto invalid = initial_definitions({{"a.json", "{}"}, {"b.json", R"({"queues": [{"name": "q"}]})"}}, 1, 7);
+  const auto invalid = initial_definitions(
+      {{"a.json", R"({"vhosts": [{"name": "v"}]})"}, {"b.json", R"({"queues": [{"name": "q"}]})"}}, 1, 7);
   REQUIRE_FALSE(invalid.ok());
   CHECK(invalid.error().starts_with("definitions file b.json: queue 'q': 'vhost' is missing"));
-  const auto too_many = initial_definitions({{"c.json", R"({"vhosts": [{"name": "v"}],
-      "parameters": [{"component": "vhost-limits", "name": "limits", "vhost": "v", "value": {"max-queues": 0}}],
-      "queues": [{"name": "q", "vhost": "v"}]})"}},
-                                            1, 7);
-  REQUIRE_FALSE(too_many.ok());
-  CHECK(too_many.error().ends_with("cannot declare queue 'q': queue limit in vhost 'v' (0) is reached"));
 }
 
 }  // namespace warren::manage::testing

@@ -42,8 +42,7 @@ TEST_CASE("included files are read in the place of their line") {
 }
 
 TEST_CASE("an included file must exist, and must not include itself") {
-  CHECK(FakeHost{{{"/c/rabbitmq.conf", "include gone"}}}.error() ==
-        "/c/rabbitmq.conf:1: cannot read the included file /c/gone");
+  CHECK(FakeHost{{{"/c/rabbitmq.conf", "include gone"}}}.error() == "/c/rabbitmq.conf:1: cannot read /c/gone");
   CHECK(FakeHost{{{"/c/rabbitmq.conf", "include *.conf"}}}.error().find("includes itself") != std::string::npos);
 }
 
@@ -76,8 +75,7 @@ TEST_CASE("the content of a file decides its format, and rabbitmq.config needs n
 TEST_CASE("a file that exists but cannot be read is an error") {
   for (const std::string& path :
        Texts{"/c/rabbitmq.conf", "/c/conf.d/2.conf", "/c/rabbitmq.config", "/c/advanced.config"})
-    CHECK(FakeHost{{{"/c/conf.d/1.conf", ""}, {path, FakeHost::kUnreadable}}}.error() ==
-          "cannot read the configuration file " + path);
+    CHECK(FakeHost{{{"/c/conf.d/1.conf", ""}, {path, FakeHost::kUnreadable}}}.error() == "cannot read " + path);
 }
 
 TEST_CASE("a variable that names no file causes a notice") {
@@ -118,6 +116,28 @@ TEST_CASE("a setting that needs another one causes a notice without it") {
     REQUIRE(notices.size() == 1);
     CHECK(notices.front().find(notice) != std::string::npos);
   }
+}
+
+TEST_CASE("a line of rabbitmq-env.conf that might leave the node open stops its start") {
+  const auto error_of = [](const char* text) {
+    return FakeHost{{{"/c/rabbitmq.conf", ""}, {"/c/rabbitmq-env.conf", text}}}.error();
+  };
+  CHECK(error_of("A=1\nLOG_BASE='logs\nDEFAULT_USER=keeper\n") == "/c/rabbitmq-env.conf:2: the closing ' is missing");
+  CHECK(error_of("A=\"x\nB=1\n") == "/c/rabbitmq-env.conf:1: the closing \" is missing");
+  CHECK(error_of("DEFAULT_USER = keeper\n").starts_with("/c/rabbitmq-env.conf:1: DEFAULT_USER cannot be applied"));
+  CHECK(error_of("NODE_IP_ADDRESS=$(hostname -i)\n").starts_with("/c/rabbitmq-env.conf:1: NODE_IP_ADDRESS cannot"));
+  CHECK(error_of("A=1\nDEFAULT_PASS=Gr\xfc\xdf\n").starts_with("/c/rabbitmq-env.conf:2: this line is not valid UTF-8"));
+}
+
+TEST_CASE("a password file from Windows gives the password alone") {
+  const FakeHost host{{{"/c/rabbitmq.conf", ""}, {"/p", "\xEF\xBB\xBFsecret\r\n"}},
+                      {{"RABBITMQ_DEFAULT_PASS_FILE", "/p"}}};
+  CHECK(host.settings().first_user.password.reveal() == "secret");
+}
+
+TEST_CASE("a misspelled flag does not take a user off the loopback list") {
+  CHECK(FakeHost{{{"/c/rabbitmq.conf", "loopback_users.guest = True"}}}.error().find("true or false") !=
+        std::string::npos);
 }
 
 }  // namespace warren::config_sources_test

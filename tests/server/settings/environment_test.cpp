@@ -20,7 +20,7 @@ Settings settings_of(std::string_view file) {
   Environment environment(nothing);
   Settings settings;
   settings.name = "warren@host1";
-  environment.read_file(file, "env", settings.notices);
+  REQUIRE(environment.read_file(file, "env", settings.notices).ok());
   CHECK(environment.apply_defaults(settings) == "");
   CHECK(environment.apply_overrides(settings) == "");
   CHECK(apply_credentials(environment, settings) == "");
@@ -32,10 +32,11 @@ Settings settings_of(std::string_view file) {
 TEST_CASE("a file of variables has the syntax of a shell") {
   Environment environment(nothing);
   std::vector<std::string> notices;
-  environment.read_file(
-      "# NODE_PORT=1\n\nNODENAME=rabbit@a # first\n export RABBITMQ_LOG_BASE=\"/var/my "
-      "log\"\nDEFAULT_PASS='$x'\n",
-      "env", notices);
+  REQUIRE(environment
+              .read_file("# NODE_PORT=1\n\nNODENAME=rabbit@a # first\n export RABBITMQ_LOG_BASE=\"/var/my "
+                         "log\"\nDEFAULT_PASS='$x'\n",
+                         "env", notices)
+              .ok());
   CHECK(environment.value("NODENAME") == "rabbit@a");
   CHECK(environment.value("LOG_BASE") == "/var/my log");
   CHECK(environment.value("DEFAULT_PASS") == "$x");
@@ -56,25 +57,27 @@ TEST_CASE("a value may have variables, escapes and several lines") {
   const FakeHost host{{}, {{"HOST", "h"}}};
   Environment environment(host.source());
   Texts notices;
-  environment.read_file(R"(A=r@$HOST; B="${A}.x ${NONE:-y} \"q\" \d"
+  REQUIRE(environment
+              .read_file(R"(A=r@$HOST; B="${A}.x ${NONE:-y} \"q\" \d"
 ARGS="$ARGS one \
 two"
 export A
 export ARGS="$ARGS"' $three'
 )",
-                        "env", notices);
+                         "env", notices)
+              .ok());
   CHECK(environment.value("B") == R"(r@h.x y "q" \d)");
   CHECK(environment.value("ARGS") == " one two $three");
   CHECK(notices.empty());
 }
 
 TEST_CASE("every statement that is not an assignment causes a notice without its value") {
-  const Settings settings = settings_of("ulimit -n 9\nLOG_BASE=my logs\nX=`a\nb`\n. /x\nDEFAULT_USER=ann\nY=\"open");
+  const Settings settings = settings_of("ulimit -n 9\nLOG_BASE=my logs\nX=`a\nb`\n. /x\nDEFAULT_USER=ann");
   CHECK(settings.first_user.name == "ann");
   CHECK(settings.log.file.empty());
   Texts beginnings;
   for (const std::string& notice : settings.notices) beginnings.push_back(notice.substr(0, notice.find(" has no")));
-  CHECK(beginnings == Texts{"env:1: ulimit", "env:2: LOG_BASE", "env:3: X", "env:5: this line", "env:7: Y"});
+  CHECK(beginnings == Texts{"env:1: ulimit", "env:2: LOG_BASE", "env:3: X", "env:5: this line"});
 }
 
 TEST_CASE("every variable that nothing reads causes a notice") {
@@ -117,7 +120,7 @@ TEST_CASE("the environment takes precedence over the file") {
   const FakeHost host{{}, {{"RABBITMQ_NODENAME", "a@env"}}};
   Environment environment(host.source());
   std::vector<std::string> notices;
-  environment.read_file("NODENAME=a@file\nNODE_PORT=1", "env", notices);
+  REQUIRE(environment.read_file("NODENAME=a@file\nNODE_PORT=1", "env", notices).ok());
   CHECK(environment.value("NODENAME") == "a@env");
   CHECK(environment.value("NODE_PORT") == "1");
 }
@@ -151,7 +154,7 @@ TEST_CASE("a hyphen writes the log to the console only") {
 TEST_CASE("an invalid variable is reported") {
   Environment environment(nothing);
   Settings settings;
-  environment.read_file("NODE_PORT=amqp", "env", settings.notices);
+  REQUIRE(environment.read_file("NODE_PORT=amqp", "env", settings.notices).ok());
   CHECK(environment.apply_defaults(settings) ==
         "RABBITMQ_NODE_PORT must be a port number from 1 to 65535, but is 'amqp'");
 }

@@ -200,7 +200,7 @@ std::string text_of_file;
 Result<Settings, std::string> read_example(const std::string& text) {
   text_of_file = text;
   const SettingsSource source{
-      [](const std::string& path) { return path == "c" ? std::optional(text_of_file) : std::nullopt; },
+      [](const std::string& path) { return path == "c" ? FileContent(text_of_file) : FileError{}; },
       [](const std::string&) { return std::vector<std::string>(); },
       [](const char*) -> const char* { return nullptr; }};
   return read_settings({"--config", "c"}, source);

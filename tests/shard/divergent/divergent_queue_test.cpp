@@ -117,7 +117,7 @@ TEST_CASE_FIXTURE(ForkFixture, "a majority that loses knows what it has accepted
 }
 
 TEST_CASE_FIXTURE(ForkFixture, "entries that the winner applied without a commit do not count as shared") {
-  const QueueId own = declare_queue("later");
+  const QueueId own = declare_queue("later").id;
   broker::DeclareQueue other;
   other.queue = *catalog.queue(own);
   other.queue.owner = kPeerNode;

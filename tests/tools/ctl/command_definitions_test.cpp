@@ -33,7 +33,7 @@ TEST_CASE("a file that cannot be written or read is an error") {
   CHECK(printed.code == 65);
   CHECK(printed.err == "Error:\ncannot write file '/missing/d.json'\n");
   FakeNode other;
-  CHECK(run_line(other, "import_definitions gone.json").err == "Error:\ncannot read file 'gone.json'\n");
+  CHECK(run_line(other, "import_definitions gone.json").err == "Error:\ncannot read gone.json\n");
   CHECK(other.requests.empty());
 }
 

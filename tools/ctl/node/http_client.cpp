@@ -185,6 +185,11 @@ Result<manage::AdminResult, ConnectError> HttpNodeClient::send_request(const man
                                         ? "the user needs the administrator tag"
                                         : "wrong username or password, or the user may not log in from this address")};
   auto answer = manage::decode_result(response->body);
+  // The HTTP server itself has refused the request, for example because of its size.
+  if (answer && !*answer) {
+    const JsonMap error = read_trusted_json(response->body)->as_object();
+    if (error.contains("reason")) answer->error().message = text_of(error, "reason");
+  }
   if (answer) return std::move(*answer);
   return ConnectError{ConnectError::Kind::broken,
                       fmt::format("the server at http://{} is not a Warren node: {}", name_, answer.error())};

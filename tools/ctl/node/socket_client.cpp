@@ -106,7 +106,8 @@ Result<AdminResult, ConnectError> SocketNodeClient::send_request(const manage::O
   std::string encoded = manage::encode_request(request);
   // The node would close the connection before it has read the request.
   if (const std::size_t limit = manage::request_bytes_max(encoded); encoded.size() > limit)
-    return AdminResult(manage::AdminError{fmt::format("the request is too long: the limit is {} bytes", limit), manage::kUsage, {}, {}});
+    return AdminResult(manage::AdminError{
+        fmt::format("the request is too long: the limit is {} bytes", limit), manage::kUsage, {}, {}});
   encoded += '\n';
   const std::int64_t began_ms = now_ms();
   const std::int64_t until_ms = timeout_ms < 0 ? -1 : began_ms + timeout_ms;

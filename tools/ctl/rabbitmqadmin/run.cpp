@@ -56,7 +56,8 @@ TextOrFailure make_body(Plan& plan, const ToolEnvironment& environment) {
     return *std::move(definitions);
   }
   if (command.action == Action::publish && !plan.fields.contains("payload")) {
-    const FileContent payload = environment.read_file(std::string(kStandardInput), manage::limits::kDefinitionsBytesMax);
+    const FileContent payload =
+        environment.read_file(std::string(kStandardInput), manage::limits::kDefinitionsBytesMax);
     if (!payload) return failure(payload.error().text);
     set_payload(plan, *payload);
   }

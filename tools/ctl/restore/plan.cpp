@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "amqp/emulated_release.hpp"
 #include "manage/protocol/names.hpp"
 
 namespace warren::ctl {
@@ -71,6 +72,7 @@ RestorePlan plan_restore(const JsonMap& saved, const std::optional<JsonMap>& pre
     if (is_wanted && has_exchange(text_of(binding, "source"))) bindings.push_back(value);
   }
 
+  plan.definitions["rabbit_version"] = kEmulatedRelease;  // so that it may be empty
   plan.definitions["queues"] = std::move(queues);
   plan.definitions["exchanges"] = std::move(exchanges);
   // In a vhost that exists, they would also apply to queues that are not restored.

@@ -173,7 +173,10 @@ RestoreRun::Failure RestoreRun::copy_messages(const RestoredQueue& queue) {
     environment_.show_progress(fmt::format("Queue '{}': {} of {} messages", name, confirmed, total));
     failure = send(
         {"restore_messages", {{"vhost", vhost_}, {"queue", queue.name}, {"messages", encode_base64(batch.view())}}});
-    if (!failure) confirmed += in_batch;
+    if (!failure)
+      confirmed += in_batch;
+    else if (const JsonMap* details = failure->details.if_object())
+      confirmed += static_cast<std::uint64_t>(integer_of(*details, "accepted").value_or(0));
     in_batch = 0;
     batch.clear();
   };

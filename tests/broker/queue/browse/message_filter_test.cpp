@@ -39,21 +39,14 @@ TEST_CASE("a header of each type is found by its text") {
     CHECK(passes({{{"h", text}}}, {.has_headers = true, .headers = {{{"h", value}}}}));
 }
 
-TEST_CASE("the age of a message is that of its death, or of its timestamp, or unknown") {
-  const amqp::Array deaths{amqp::Value(amqp::Table{{{"time", amqp::Timestamp{200}}}})};
-  CHECK(passes({.before_s = 101, .since_s = 100}, {.timestamp = 100}));
-  CHECK_FALSE(passes({.before_s = 100}, {.timestamp = 100}));
-  CHECK(passes({.since_s = 150}, {.has_headers = true, .headers = {{{"x-death", deaths}}}, .timestamp = 100}));
-  CHECK_FALSE(passes({.before_s = 100}, {}));
-}
-
-TEST_CASE("a message is at least as old as its stay in the queue") {
+TEST_CASE("the age of a message is its stay in the queue, whatever its publisher wrote") {
   ArrivalTimes arrivals;
   arrivals.add({1, 100});
   arrivals.add({6, 300});
   CHECK(passes({.before_s = 101, .since_s = 100, .arrivals = arrivals}, {}));
   CHECK(passes({.before_s = 101, .arrivals = arrivals}, {.timestamp = 5000}));
-  CHECK(passes({.before_s = 51, .arrivals = arrivals}, {.timestamp = 50}));
+  CHECK_FALSE(passes({.before_s = 100, .arrivals = arrivals}, {.timestamp = 50}));
+  CHECK_FALSE(passes({.before_s = 100}, {.timestamp = 50}));
 }
 
 }  // namespace warren::message_filter_test

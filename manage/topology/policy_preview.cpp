@@ -1,0 +1,316 @@
+#include "manage/topology/policy_preview.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "base/text/words.hpp"
+#include "broker/catalog/assignment/mirror_spec.hpp"
+#include "broker/catalog/assignment/partitions.hpp"
+#include "broker/catalog/checks.hpp"
+#include "broker/queue/arguments.hpp"
+#include "broker/queue/queue_types.hpp"
+#include "manage/core/catalog_scan.hpp"
+#include "manage/topology/policy_rows.hpp"
+
+namespace warren::manage {
+namespace {
+
+using broker::PolicyList;
+using broker::QueueDefinition;
+using broker::QueueSettings;
+using PolicyPtr = PolicyList::EffectivePolicyPtr;
+
+// What the change does to one object.
+struct Effect {
+  std::string name;
+  std::string type;
+  bool is_queue = true;
+  PolicyPtr before;
+  PolicyPtr after;
+  bool is_partitioned = false;
+  std::string ignored_policy = {};
+  std::string ignored_key = {};
+  std::size_t replicas_lost = 0;
+  std::vector<std::string> harms = {};  // phrases
+  // If the queue has messages, these settings may remove some.
+  std::optional<QueueSettings> stricter = {};
+  QueueSettings former = {};
+};
+
+// ---- messages ----
+
+bool is_lower(const std::optional<std::int64_t>& after, const std::optional<std::int64_t>& before) {
+  return after && (!before || *after < *before);
+}
+
+bool drops_head(const QueueSettings& settings) {
+  return settings.overflow == broker::Overflow::drop_head && (settings.max_length || settings.max_length_bytes);
+}
+
+bool may_remove_messages(const QueueSettings& before, const QueueSettings& after) {
+  const bool is_shorter = is_lower(after.max_length, before.max_length) ||
+                          is_lower(after.max_length_bytes, before.max_length_bytes) || !drops_head(before);
+  return (drops_head(after) && is_shorter && !after.dead_letter) || is_lower(after.expires_ms, before.expires_ms) ||
+         is_lower(after.max_age_ms, before.max_age_ms);
+}
+
+// `length`: the queue's row in a listing; null if its node has not answered.
+void add_message_harms(Effect& effect, const JsonMap* length) {
+  const QueueSettings& after = *effect.stricter;
+  if (length == nullptr) return effect.harms.push_back("may lose messages; its length is unknown");
+  const std::int64_t ready = integer_of(*length, "messages_ready").value_or(0);
+  const std::int64_t bytes = integer_of(*length, "message_bytes_ready").value_or(0);
+  if (ready == 0) return;
+  const std::string messages = counted(static_cast<std::uint64_t>(ready), "message");
+  if (drops_head(after) && !after.dead_letter) {
+    if (effect.is_partitioned && ready > after.max_length.value_or(ready))
+      effect.harms.emplace_back("may lose messages because of max-length");
+    else if (ready > after.max_length.value_or(ready))
+      effect.harms.push_back(
+          fmt::format("loses {} of its {} because of max-length", ready - *after.max_length, messages));
+    else if (bytes > after.max_length_bytes.value_or(bytes))
+      effect.harms.push_back(fmt::format("loses some of its {} because of max-length-bytes", messages));
+  }
+  if (is_lower(after.max_age_ms, effect.former.max_age_ms))
+    effect.harms.push_back(fmt::format("may lose some of its {} because of max-age", messages));
+  if (is_lower(after.expires_ms, effect.former.expires_ms))
+    effect.harms.push_back(
+        fmt::format("is deleted with its {} if it is unused for {} ms", messages, *after.expires_ms));
+}
+
+// ---- replicas ----
+
+std::size_t count_lost_replicas(const QueueDefinition& queue, const broker::MirrorSpec& wanted) {
+  using Mode = broker::MirrorSpec::Mode;
+  // The replica of a mirror that is down is erased too.
+  const std::size_t absent = wanted.mode == Mode::none ? queue.retained->former_mirrors.size() : 0;
+  const std::size_t present = 1 + queue.mirrors.size() + absent;
+  switch (wanted.mode) {
+    case Mode::all: return 0;
+    case Mode::nodes: return present - std::clamp<std::size_t>(wanted.nodes.size(), 1, present);
+    case Mode::none:
+    case Mode::exactly: break;
+  }
+  return present - std::min(wanted.count, present);
+}
+
+// ---- one object ----
+
+bool has_destination(const broker::DeadLetterTarget& target, const QueueDefinition& queue,
+                     const broker::Catalog& catalog) {
+  const broker::Exchange* exchange = catalog.find_exchange(queue.vhost, target.exchange);
+  if (exchange == nullptr) return false;
+  if (exchange->is_default())
+    return !target.routing_key || catalog.find_queue(queue.vhost, *target.routing_key) != nullptr;
+  const bool has_bindings = broker::check_exchange_unused(*exchange, {}).has_value();
+  return has_bindings || catalog.alternate_of(*exchange) != nullptr;
+}
+
+// A dead letter exchange that routes nowhere keeps no message, and so counts as none.
+QueueSettings settings_under(const QueueDefinition& queue, const PolicyPtr& policy, const broker::Catalog& catalog) {
+  QueueSettings settings = broker::settings_of(queue, policy == nullptr ? nullptr : &policy->settings);
+  if (settings.dead_letter && !settings.dead_letter->is_mandatory &&
+      !has_destination(*settings.dead_letter, queue, catalog))
+    settings.dead_letter.reset();
+  return settings;
+}
+
+// `next`: the queue after the change.
+void compare_queues(const QueueDefinition& queue, const QueueDefinition& next, const broker::Catalog& catalog,
+                    Effect& effect) {
+  const broker::MirrorSpec wanted = broker::mirror_spec(catalog, effect.after.get());
+  if (!next.has_members() && (queue.has_members() || broker::is_mirrored(effect.before.get())))
+    broker::for_each_partition(
+        catalog, queue, [&](const QueueDefinition& one) { effect.replicas_lost += count_lost_replicas(one, wanted); });
+  if (effect.replicas_lost != 0) effect.harms.push_back("loses " + counted(effect.replicas_lost, "mirror"));
+  effect.former = settings_under(queue, effect.before, catalog);
+  const QueueSettings after = settings_under(next, effect.after, catalog);
+  if (effect.former.dead_letter && !after.dead_letter)
+    effect.harms.emplace_back("loses its dead letter exchange, and drops rejected and expired messages");
+  if (effect.former.overflow != broker::Overflow::drop_head && drops_head(after))
+    effect.harms.emplace_back("drops its oldest messages when it is full, instead of rejecting new ones");
+  effect.is_partitioned = queue.is_partition();
+  if (may_remove_messages(effect.former, after)) effect.stricter = after;
+}
+
+// Requires: the policy's pattern matches the queue.
+void note_if_ignored(const broker::PolicyDefinition& policy, const QueueDefinition& queue,
+                     const broker::Catalog& catalog, Effect& effect) {
+  if (!broker::applies_to_queues(policy.apply_to, queue.type)) return;
+  const auto& entries = policy.definition.entries;
+  const auto unsupported = std::ranges::find_if(
+      entries, [&](const auto& entry) { return !broker::is_supported_by(queue.type, entry.first); });
+  if (unsupported == entries.end()) return;
+  effect.ignored_policy = policy.name;
+  effect.ignored_key = unsupported->first;
+  const bool lacks_dead_letters = policy.definition.find("dead-letter-exchange") != nullptr &&
+                                  queue.type != broker::QueueType::stream &&
+                                  !settings_under(queue, effect.after, catalog).dead_letter;
+  if (lacks_dead_letters && !effect.former.dead_letter)
+    effect.harms.emplace_back("gets no dead letter exchange, and drops rejected and expired messages");
+}
+
+const amqp::Value* alternate_under(const broker::ExchangeDefinition& exchange, const PolicyPtr& policy) {
+  const amqp::Value* own = exchange.arguments.find(broker::kAlternateExchangeKey);
+  return own != nullptr || policy == nullptr ? own : policy->settings.find(broker::kAlternateExchangeKey);
+}
+
+bool is_same_policy(const PolicyPtr& one, const PolicyPtr& other) {
+  if (one == nullptr || other == nullptr) return one == other;
+  return one->user == other->user && one->operators == other->operators && one->settings == other->settings;
+}
+
+// ---- the result ----
+
+std::string_view change_of(const Effect& effect, broker::PolicyKind kind) {
+  const std::optional<std::string> before = policy_name(effect.before, kind);
+  const std::optional<std::string> after = policy_name(effect.after, kind);
+  if (before != after) return !before ? "gains" : after ? "switches" : "loses";
+  if (!effect.ignored_key.empty()) return "ignores";
+  return is_same_policy(effect.before, effect.after) ? "unchanged" : "updated";
+}
+
+std::string harm_of(const Effect& effect, broker::PolicyKind kind) {
+  if (effect.harms.empty()) return {};
+  std::string text =
+      fmt::format("{} '{}' {}", effect.is_queue ? "queue" : "exchange", effect.name, fmt::join(effect.harms, ", and "));
+  const std::optional<std::string> before = policy_name(effect.before, kind);
+  const std::optional<std::string> after = policy_name(effect.after, kind);
+  if (!effect.ignored_key.empty())
+    text += fmt::format(": a {} queue ignores policy '{}' because of its key {}", effect.type, effect.ignored_policy,
+                        effect.ignored_key);
+  else if (before && after && before != after && effect.replicas_lost != 0)
+    text += fmt::format(": policy '{}' replaces '{}', because only one policy applies", *after, *before);
+  return text;
+}
+
+JsonMap row_of(const Effect& effect, broker::PolicyKind kind) {
+  const auto name_or_null = [kind](const PolicyPtr& policy) {
+    const std::optional<std::string> name = policy_name(policy, kind);
+    return name ? JsonValue(*name) : JsonValue();
+  };
+  return {{"kind", effect.is_queue ? "queue" : "exchange"},
+          {"name", effect.name},
+          {"type", effect.type},
+          {"change", change_of(effect, kind)},
+          {"policy_before", name_or_null(effect.before)},
+          {"policy_after", name_or_null(effect.after)},
+          {"ignored_key", effect.ignored_key.empty() ? JsonValue() : JsonValue(effect.ignored_key)},
+          {"replicas_lost", effect.replicas_lost},
+          {"harm", harm_of(effect, kind)}};
+}
+
+// Requires: only this request has the effects, and the rows are those of a listing of queues.
+RequestStep finish_with_lengths(std::shared_ptr<std::vector<Effect>> effects, broker::PolicyKind kind, Rows lengths) {
+  const bool takes_long = effects->size() + lengths.size() > limits::kShortRowsMax;
+  return compute_result(takes_long, [effects, kind, lengths = std::move(lengths)]() -> AdminResult {
+    std::map<std::string_view, const JsonMap*> by_name;
+    for (const Row& row : lengths) by_name[text_of(row.cells, "name")] = &row.cells;
+    std::ranges::sort(*effects, {}, &Effect::name);
+    JsonList rows;
+    for (Effect& effect : *effects) {
+      if (effect.stricter) add_message_harms(effect, by_name[effect.name]);
+      rows.emplace_back(row_of(effect, kind));
+    }
+    return JsonValue(std::move(rows));
+  });
+}
+
+// Asks the owners for the lengths of their queues only if a limit becomes stricter.
+RequestStep finish(std::shared_ptr<std::vector<Effect>> effects, broker::PolicyKind kind, const std::string& vhost) {
+  if (std::ranges::none_of(*effects, [](const Effect& effect) { return effect.stricter.has_value(); }))
+    return finish_with_lengths(std::move(effects), kind, {});
+  return ShardQueryStep{.query = {QueryKind::queues, vhost, {"name", "messages_ready", "message_bytes_ready"}},
+                        .next_step = [effects, kind](Rows lengths, const JsonMap&, const AdminContext&) {
+                          return finish_with_lengths(effects, kind, std::move(lengths));
+                        }};
+}
+
+// The policies of a vhost after a change.
+class ChangedPolicies {
+ public:
+  ChangedPolicies(const PolicyChange& change, const broker::Catalog& catalog) : policy_(change.policy) {
+    catalog.for_each_policy(change.vhost, [this](const broker::PolicyDefinition& policy) { list_.set(policy); });
+    if (const broker::PolicyDefinition* former = catalog.find_policy(change.vhost, change.kind, change.name))
+      if (auto pattern = Regex::compile(former->pattern)) former_pattern_.emplace(std::move(*pattern));
+    list_.clear(change.kind, change.name);
+    if (!policy_) return;
+    list_.set(*policy_);
+    if (auto pattern = Regex::compile(policy_->pattern)) pattern_.emplace(std::move(*pattern));
+  }
+
+  // Only the objects that either pattern matches need the search in all policies.
+  bool concerns(std::string_view name) const {
+    return new_policy_for(name) != nullptr || (former_pattern_ && former_pattern_->matches(name));
+  }
+  // Null unless its pattern matches.
+  const broker::PolicyDefinition* new_policy_for(std::string_view name) const {
+    return pattern_ && pattern_->matches(name) ? &*policy_ : nullptr;
+  }
+  PolicyPtr effective_for(const PolicyList::Target& target) {
+    PolicyList::Match match;
+    list_.update(match, target);
+    return match.policy;
+  }
+
+ private:
+  std::optional<broker::PolicyDefinition> policy_;
+  std::optional<Regex> pattern_;
+  std::optional<Regex> former_pattern_;
+  PolicyList list_;
+};
+
+}  // namespace
+
+RequestStep preview_policy_change(const PolicyChange& change, const AdminContext& context) {
+  const std::string vhost = context.catalog.vhost(change.vhost)->name;
+  const auto next = std::make_shared<ChangedPolicies>(change, context.catalog);
+  const auto effects = std::make_shared<std::vector<Effect>>();
+  CatalogScan scan{queues_in(context.catalog, vhost), exchanges_in(context.catalog, vhost)};
+  scan.on_queue = [next, effects](CatalogScan&, const QueueDefinition& queue, const AdminContext& now) {
+    if (queue.is_hidden() || queue.is_delayed() || !next->concerns(queue.name)) return;
+    Effect effect{queue.name, std::string(broker::queue_type_name(queue.type)), true,
+                  now.catalog.policy_of(queue.ref.id), next->effective_for(PolicyList::target_of(queue))};
+    const bool is_changed = !is_same_policy(effect.before, effect.after);
+    effect.former = settings_under(queue, effect.before, now.catalog);
+    if (is_changed) compare_queues(queue, queue, now.catalog, effect);
+    if (const broker::PolicyDefinition* policy = next->new_policy_for(queue.name))
+      note_if_ignored(*policy, queue, now.catalog, effect);
+    if (is_changed || !effect.ignored_key.empty()) effects->push_back(std::move(effect));
+  };
+  scan.on_exchange = [next, effects](CatalogScan&, const broker::Exchange& exchange, const AdminContext& now) {
+    const broker::ExchangeDefinition& definition = exchange.definition;
+    if (exchange.is_default() || !next->concerns(definition.name)) return;
+    Effect effect{definition.name, definition.type, false, now.catalog.policy_of(exchange),
+                  next->effective_for({definition.name})};
+    if (alternate_under(definition, effect.before) != nullptr && alternate_under(definition, effect.after) == nullptr)
+      effect.harms.emplace_back("loses its alternate exchange, and drops unroutable messages");
+    if (!is_same_policy(effect.before, effect.after)) effects->push_back(std::move(effect));
+  };
+  scan.finish = [effects, kind = change.kind, vhost](Rows&, const AdminContext&) {
+    return finish(effects, kind, vhost);
+  };
+  return run_scan(std::move(scan), context);
+}
+
+RequestStep preview_conversion(const QueueDefinition& queue, broker::QueueType type, const AdminContext& context) {
+  const broker::Catalog& catalog = context.catalog;
+  QueueDefinition converted = queue;
+  converted.type = type;
+  if (type != queue.type) converted.group.edit() = {.is_converted = true};
+  Effect effect{queue.name, std::string(broker::queue_type_name(type)), true, catalog.policy_of(queue.ref.id),
+                catalog.policy_for_queue(converted)};
+  if (type != queue.type) compare_queues(queue, converted, catalog, effect);
+  if (effect.before != nullptr)
+    if (const auto* policy = catalog.find_policy(queue.vhost, broker::PolicyKind::user, effect.before->user))
+      note_if_ignored(*policy, converted, catalog, effect);
+  return finish(std::make_shared<std::vector<Effect>>(1, std::move(effect)), broker::PolicyKind::user,
+                catalog.vhost(queue.vhost)->name);
+}
+
+}  // namespace warren::manage
