@@ -75,6 +75,7 @@ nav:
           - guides/growing.md
           - guides/cluster-recovery.md
           - guides/backups.md
+          - guides/definitions.md
           - guides/upgrading.md
   - Reference:
       - reference/glossary.md
