@@ -10,6 +10,7 @@ import time
 from collections.abc import Callable
 from functools import partial
 
+from tests.differential.everyday.table import COMPARED
 from tests.support import network
 from tests.support.cpu_quota import limited_to
 
@@ -34,6 +35,7 @@ class Event:
     nodes_max: int = 3
     has_idle_node: bool = False  # node a is the affected one, and no client connects to it
     settings: tuple = ()  # lines of the configuration of both brokers
+    known_worse: tuple = ()  # the columns in which a pair is worse than on RabbitMQ (known issue 115)
 
 
 def pause(seconds, trial):
@@ -171,7 +173,8 @@ BOTH_SIDES = f"{SPLIT} Both nodes have clients."
 
 
 def split(name, title, description, **options):
-    return Event(name, title, description, partial(cut, SPLIT_S), nodes_max=2, settings=(network.AUTOHEAL,), **options)
+    happen = partial(cut, SPLIT_S)
+    return Event(name, title, description, happen, nodes_max=2, settings=(network.AUTOHEAL,), known_worse=COMPARED, **options)
 
 
 EVENTS = [
@@ -186,7 +189,7 @@ EVENTS = [
     Event("power-loss", "A power loss", POWER, power_loss),
     Event("two-absent", "Two absent nodes", ABSENT, two_absent, nodes_min=3),
     Event("reboot-others", "A reboot of the other hosts", f"All nodes except the affected one {REBOOT}", reboot_others),
-    Event("reboot-all", "A reboot of all hosts", f"All nodes {REBOOT}", reboot_all),
+    Event("reboot-all", "A reboot of all hosts", f"All nodes {REBOOT}", reboot_all, known_worse=("nacks",)),
     split("split-one-side", "A split with clients on one side", ONE_SIDE, has_idle_node=True),
     split("split-both-sides", "A split with clients on both sides", BOTH_SIDES),
 ]

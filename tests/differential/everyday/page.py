@@ -46,10 +46,12 @@ compared with RabbitMQ's quorum queue.
 | message wait | the longest time in seconds until a message was confirmed and delivered, or between two such messages of a publisher |
 | call wait | the same for RPC requests and declarations |
 
-A cell shows **Warren / RabbitMQ**. A table omits the columns that have only zeros. The test fails, and the cell is bold, if Warren has:
+A cell shows **Warren / RabbitMQ**. A table omits the columns that have only zeros. A cell is bold if Warren has:
 
 - any count under {" or ".join(f"*{column}*" for column in table.FORBIDDEN)};
 - a higher count than RabbitMQ under one of {", ".join(f"*{column}*" for column in table.COMPARED)}.
+
+A bold cell fails the test, unless [known issue 115](../known-issues.md#clustering-and-failover) describes it.
 
 There is one deliberate exception, marked †. When the only replica of a durable queue is on a node that has crashed, Warren cancels the queue's
 consumers, and refuses declarations and new consumers with 404. RabbitMQ 3.13.7 does that after an orderly stop. After a crash, it blocks the

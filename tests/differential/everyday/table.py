@@ -125,11 +125,11 @@ def is_worse(column, warren, rabbitmq):
     return any(count(warren, was_away) > count(rabbitmq, was_away) for was_away in (False, True))
 
 
-def wrong_cells(warren, rabbitmq):
-    """Yields a line for each cell of one event in which Warren is worse."""
+def wrong_cells(warren, rabbitmq, columns=tuple(COLUMNS)):
+    """Yields a line for each cell of one event in which Warren is worse, in these columns."""
     for kind in QUEUE_TYPES:
         ours, theirs = row(kind, warren, rabbitmq)
-        for column in COLUMNS:
+        for column in columns:
             if is_wrong(column, ours, theirs):
                 yield f"{kind.name}: {column}: Warren {explain(ours, column)}, RabbitMQ {explain(theirs, column)}"
 

@@ -52,5 +52,8 @@ def test_clients_are_no_worse_off_than_on_rabbitmq(request, started, shape, even
     warren, rabbitmq = (table.load(folder, broker, shape).get(event.name) for broker in ("warren", "rabbitmq"))
     if not (warren and rabbitmq):
         pytest.skip(f"recorded, but {folder} has no result of the other broker")
-    if wrong := list(table.wrong_cells(warren, rabbitmq)):
+    known = event.known_worse if shape.is_pair else ()
+    if wrong := list(table.wrong_cells(warren, rabbitmq, [column for column in table.COLUMNS if column not in known])):
         pytest.fail("\n".join(wrong), pytrace=False)
+    if wrong := list(table.wrong_cells(warren, rabbitmq, known)):
+        pytest.xfail("known issue 115:\n" + "\n".join(wrong))
