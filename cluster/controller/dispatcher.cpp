@@ -113,8 +113,9 @@ void Dispatcher::receive(NodeId from, MembershipRequest& request, Instant now) {
 void Dispatcher::receive(NodeId from, Heartbeat& heartbeat, Instant now) {
   if (heartbeat.status.serves) parts_.proposals.on_serving(from);
   step(parts_.start_check, StatusReceived{from, heartbeat.status}, now);
-  if (heartbeat.status.is_generation_used && heartbeat.status.generation == parts_.recovery.generation().id)
-    step(parts_.recovery, GenerationUsed{}, now);
+  const bool shares_generation =
+      heartbeat.status.generation == parts_.recovery.generation().id && !parts_.recovery.is_pending();
+  if (heartbeat.status.is_generation_used && shares_generation) step(parts_.recovery, GenerationUsed{}, now);
   step(parts_.freshness, FreshnessReceived{from, heartbeat.status.generation, heartbeat.freshness}, now);
   step(parts_.liveness, Received<Heartbeat>{from, std::move(heartbeat)}, now);
 }

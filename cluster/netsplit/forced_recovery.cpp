@@ -55,6 +55,7 @@ void ForcedRecovery::start_generation(const NodeIdentity& identity, std::uint64_
   Rng rng(Rng(seed).next() + 3 * Rng(identity.incarnation).next() + identity.self.value);
   LogGeneration next{rng.next() | 1, generation_.ancestors, identity.name, generation_.operator_recoveries};
   next.is_from_ram_node = identity.kind != broker::NodeKind::disc;
+  next.is_used = std::exchange(is_next_used_, false);
   if (is_by_operator_) ++next.operator_recoveries;
   // The winner's snapshot has never arrived, so the catalog still comes from the discarded generation.
   if (const std::uint64_t discarded = std::exchange(discarded_, 0); discarded != 0) add_ancestor(next, discarded);
@@ -64,9 +65,12 @@ void ForcedRecovery::start_generation(const NodeIdentity& identity, std::uint64_
 }
 
 void ForcedRecovery::step(const GenerationUsed&, const ClusterView& view, Instant, StepEffects& effects) {
-  // The first generation loses to any other. And until the log has arrived, clients still use the discarded generation.
-  if (generation_.is_used || generation_.ancestors.empty() || view.raft.applied == 0 || is_pending_) return;
-  if (view.catalog.feature_level() < kUsedSideWins.level) return;
+  // Until the log has arrived, clients still use the discarded generation.
+  if (view.raft.applied == 0 || view.catalog.feature_level() < kUsedSideWins.level) return;
+  // A recovery commits the changes that have waited for the peer, and only the new generation will have them.
+  is_next_used_ = is_pending_;
+  // The first generation loses to any other.
+  if (is_pending_ || generation_.is_used || generation_.ancestors.empty()) return;
   generation_.is_used = true;
   ++undurable_writes_;
   effects.output.changed_generation = generation_;

@@ -103,6 +103,7 @@ class ForcedRecovery {
   std::uint64_t refused_ = 0;    // the last generation that is_outdated() has logged
   unsigned undurable_writes_ = 0;
   bool is_pending_ = false;
+  bool is_next_used_ = false;    // a user was served during the pending recovery
   bool is_by_operator_ = false;  // an operator requested the last recovery
   std::set<NodeId> rejoining_;
   Instant clients_return_until_ = 0;

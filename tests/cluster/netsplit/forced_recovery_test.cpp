@@ -198,14 +198,32 @@ TEST_CASE("the used side of a split wins, once the feature level allows that") {
   }
 }
 
-TEST_CASE("a generation is not announced until its mark of use is durable") {
-  TestView cluster(2);
+static void start_at_latest_level(TestView& cluster) {
   cluster.raft.applied = 1;
   for (const NodeId node : {NodeId(1), NodeId(2)})
     REQUIRE(cluster.catalog
                 .apply(broker::NodeUp{
                     .node = node, .incarnation = 9, .host = "h", .cluster_port = 1, .feature_level = kFeatureLevel})
                 .ok());
+}
+
+TEST_CASE("a user's change that a recovery commits marks the new generation as used") {
+  TestView cluster(2);
+  start_at_latest_level(cluster);
+  ForcedRecovery recovery({20, {1}, "n1"});
+  StepEffects effects(0);
+  for (const bool has_change : {true, false}) {
+    recovery.step(BeginRecovery{}, cluster.view(), 0, effects);
+    REQUIRE(recovery.is_pending());
+    if (has_change) recovery.step(GenerationUsed{}, cluster.view(), 0, effects);
+    recovery.start_generation(cluster.view().identity, 1);
+    CHECK(recovery.generation().is_used == has_change);
+  }
+}
+
+TEST_CASE("a generation is not announced until its mark of use is durable") {
+  TestView cluster(2);
+  start_at_latest_level(cluster);
   ForcedRecovery recovery({20, {1}, "n1"});
   StepEffects effects(0);
   recovery.step(GenerationUsed{}, cluster.view(), 0, effects);
