@@ -67,8 +67,7 @@ bool is_default_user(const JsonMap& user) {
 }
 
 JsonMap missing_definitions(const JsonMap& wanted, const JsonMap& present) {
-  JsonMap missing{
-      {"rabbit_version", text_of(wanted, "rabbit_version")}};  // so that an import accepts it if it is empty
+  JsonMap missing;
   for (const std::string_view list : kDefinitionLists) {
     std::set<std::string> known;
     for (const JsonValue& one : list_of(present, list)) known.insert(identity_of(fields_of(one)));

@@ -7,6 +7,7 @@
 #include <set>
 #include <sstream>
 
+#include "amqp/emulated_release.hpp"
 #include "base/limits.hpp"
 #include "base/text/url.hpp"
 #include "base/text/utf8.hpp"
@@ -130,6 +131,7 @@ class Migration {
     if (is_outbound_) return export_definitions(plan.definitions);
     JsonMap wanted = plan.definitions;
     if (!with_links) remove_links(wanted);
+    wanted["rabbit_version"] = kEmulatedRelease;  // an import accepts an export even if it is empty
     brokers_.ask_warren("import_definitions", {{"definitions", to_json(wanted)}, {"balanced", true}});
   }
 
