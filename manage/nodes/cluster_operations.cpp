@@ -220,7 +220,7 @@ const Operation kClusterOperations[] = {
      .run = reset_node<false>},
     {.name = "force_reset",
      .meaning = "Destroys all data of the node without contacting its cluster",
-     .options = {kAcceptLoss},
+     .options = {{.name = "accept_loss", .meaning = "has no effect, because this command never asks"}},
      .app = AppState::stopped,
      .banner = "Forcefully resetting node {node} ...",
      .run = reset_node<true>},

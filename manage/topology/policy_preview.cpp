@@ -160,6 +160,11 @@ const amqp::Value* alternate_under(const broker::ExchangeDefinition& exchange, c
   return own != nullptr || policy == nullptr ? own : policy->settings.find(broker::kAlternateExchangeKey);
 }
 
+bool is_federated(const PolicyPtr& policy) {
+  return policy != nullptr && (policy->settings.find("federation-upstream") != nullptr ||
+                               policy->settings.find("federation-upstream-set") != nullptr);
+}
+
 bool is_same_policy(const PolicyPtr& one, const PolicyPtr& other) {
   if (one == nullptr || other == nullptr) return one == other;
   return one->user == other->user && one->operators == other->operators && one->settings == other->settings;
@@ -290,6 +295,8 @@ RequestStep preview_policy_change(const PolicyChange& change, const AdminContext
                   next->effective_for({definition.name})};
     if (alternate_under(definition, effect.before) != nullptr && alternate_under(definition, effect.after) == nullptr)
       effect.harms.emplace_back("loses its alternate exchange, and drops unroutable messages");
+    if (is_federated(effect.before) && !is_federated(effect.after))
+      effect.harms.emplace_back("loses its federation links, and the messages that wait for them upstream");
     if (!is_same_policy(effect.before, effect.after)) effects->push_back(std::move(effect));
   };
   scan.finish = [effects, kind = change.kind, vhost](Rows&, const AdminContext&) {

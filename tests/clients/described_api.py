@@ -56,7 +56,7 @@ CREATIONS = [
     ("rebalance", {}),
     ("set_config", {"content": "a"}),
     ("set_config", {"content": "b"}),
-    ("import_definitions", {"queues": []}),
+    ("import_definitions", {"queues": [{"vhost": "/", "name": "imported", "durable": True}]}),
     ("enable_feature_flag", {}, "all"),
     ("set_parameter", {"value": SHOVEL}, "shovel"),
     ("set_parameter", {"value": {"uri": NOWHERE}}, "federation-upstream"),

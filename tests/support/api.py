@@ -10,6 +10,7 @@ import urllib.request
 from tests.support.operated import operated
 
 EVERYTHING = {"configure": ".*", "write": ".*", "read": ".*"}
+EMPTY_EXPORT = b'{"rabbit_version": "3.13.7", "queues": []}'
 
 
 def quote(name):

@@ -60,6 +60,15 @@ def test_policy_commands_name_the_mirrors_and_messages_that_they_remove(cluster)
     assert f"queue 'm' loses 1 mirror: policy 'rival' replaces '{present}'" in rival
 
 
+def test_a_change_that_ends_the_federation_of_an_exchange_warns(cluster):
+    """The queue of a link is deleted with the link, also if another policy only replaces the one that federates."""
+    (node,) = cluster.standalone("a")
+    node.channel().exchange("fanout", exchange="events", durable=True)
+    node.ctl("set_policy", "federated", "^events$", '{"federation-upstream-set": "all"}')
+    rival = ("set_policy", "--priority", "9", "rival", "^events$", '{"alternate-exchange": "rest"}')
+    assert "exchange 'events' loses its federation links" in warnings_of(node, *rival)
+
+
 def test_conversion_and_http_api_have_the_same_preview(cluster):
     """convert_queue warns of the replicas that it erases, and the HTTP API predicts that and a policy's effect."""
     a, b = operated(cluster, "ab")

@@ -4,7 +4,7 @@ import gzip
 
 import pytest
 
-from tests.support.api import Api, names, quote, single
+from tests.support.api import EMPTY_EXPORT, Api, names, quote, single
 
 
 @pytest.mark.checklist("management", 1)
@@ -121,8 +121,8 @@ def test_encoded_names_work_in_paths(cluster):
 def test_long_body_gets_400(cluster):
     """A body above management.http.max_body_size gets 400."""
     api = single(cluster, "management.http.max_body_size = 2000")
-    api.post("definitions", b"{}".ljust(2000), 204)
-    api.fails("POST", "definitions", b"{}".ljust(2001), 400, "2000 bytes")
+    api.post("definitions", EMPTY_EXPORT.ljust(2000), 204)
+    api.fails("POST", "definitions", EMPTY_EXPORT.ljust(2001), 400, "2000 bytes")
 
 
 @pytest.mark.checklist("management", 16)

@@ -6,7 +6,7 @@ import json
 import socket
 import stat
 
-from tests.support.api import EVERYTHING, Api, metric, quote, single
+from tests.support.api import EMPTY_EXPORT, EVERYTHING, Api, metric, quote, single
 from tests.support.waiting import wait_for
 
 PBKDF2 = "warren_password_hashing_pbkdf2_sha256"
@@ -32,7 +32,7 @@ def test_slow_requests_of_a_tenant_shut_out_no_other_user(cluster):
         bob.put("queues/%2F/b", b"{}" + b" " * 100_000)
         wait_for(lambda: metric(api.node, "rabbitmq_http_requests_rejected_total") > 0, what="requests are rejected")
         assert metric(api.node, "rabbitmq_http_requests_waiting") > 0
-        api.post("definitions", b"{}" + b" " * 100_000, 204)
+        api.post("definitions", EMPTY_EXPORT + b" " * 100_000, 204)
         api.node.ctl("delete_user", "eve")
 
 
@@ -52,7 +52,7 @@ def test_pages_of_other_sites_are_refused(cluster):
     api.send("POST", "definitions", definitions, 401, Origin="http://evil.example")
     api.send("POST", "definitions", definitions, 401, Origin="http://evil.example", Host="evil.example")
     api.get("users/evil", 404)
-    api.user("u", "administrator").send("POST", "definitions", {}, 204, Origin="https://mq.example", Host="mq.example")
+    api.user("u", "administrator").send("POST", "definitions", EMPTY_EXPORT, 204, Origin="https://mq.example", Host="mq.example")
 
 
 def test_allowing_all_origins_does_not_expose_stored_logins(cluster):
@@ -70,7 +70,7 @@ def test_allowing_all_origins_does_not_expose_stored_logins(cluster):
     Api(api.node, None).send("PUT", "vhosts/own", {}, 201, **stored)
     Api(api.node, None).send("PUT", "vhosts/evil", {}, 401, **stored, **foreign)
     api.get("users/evil", 404)
-    api.send("POST", "definitions", {}, 204, **foreign, **{"Content-Type": "application/json"})
+    api.send("POST", "definitions", EMPTY_EXPORT, 204, **foreign, **{"Content-Type": "application/json"})
     api.send("PUT", "vhosts/shop", {}, 201, **foreign)
 
 
