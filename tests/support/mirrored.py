@@ -148,15 +148,22 @@ def numbered(count, prefix="x"):
     return [f"{prefix}{number}".encode() for number in range(count)]
 
 
-def drained(node, queue="m"):
-    """Waits until the queue serves, then consumes it. Returns all bodies in order."""
+def drained(node, queue="m", skips_flagged_copies=False):
+    """Waits until the queue serves, then consumes it. Returns all bodies in order.
+
+    `skips_flagged_copies`: omits a body that arrives again with the flag `redelivered`, as it may after a recovery.
+    """
     channel = node.channel()
     wait_for(lambda: serves(channel, queue), SOON, f"{queue} serves")
     count, bodies = channel.ready(queue), []
     channel.consume(queue, no_ack=True)
     with contextlib.suppress(Timeout):
         while True:
-            bodies.append(channel.expect("basic.deliver", within=QUIET if len(bodies) >= count else SOON).body)
+            message = channel.expect("basic.deliver", within=QUIET if len(bodies) >= count else SOON)
+            if skips_flagged_copies and message.redelivered and message.body in bodies:
+                count -= 1
+            else:
+                bodies.append(message.body)
     channel.connection.close()
     return bodies
 

@@ -21,6 +21,11 @@ from tests.support.requirements import require_permission
 from tests.support.waiting import wait_for
 
 
+def drained_after_force(node, queue="m"):
+    """The other nodes cannot know what a forced node's backup lacks, so they republish their replicas."""
+    return drained(node, queue, skips_flagged_copies=True)
+
+
 def test_backups_under_load_are_consistent(cluster):
     """While messages are published and move between shards, each backup has all that were confirmed before it."""
     (node,) = operated(cluster, "a", PAGED, options=("--shards", "2"))
@@ -90,7 +95,7 @@ def test_a_cluster_is_restored_from_backups_of_different_times(cluster):
         restore(node, cluster.folder / f"backup-{node.short}")
     c.launch().await_operators().ctl("force_boot")
     cluster.await_running(c.await_serving(), a.start(), b.start())
-    assert [drained(a, queue) for queue in "abcm"] == [[b"a"], [b"b"], [b"c"], [b"a", b"b", b"c"]]
+    assert [drained_after_force(a, queue) for queue in "abcm"] == [[b"a"], [b"b"], [b"c"], [b"a", b"b", b"c"]]
 
 
 def test_the_forced_node_keeps_its_quorum_queues(cluster):
@@ -108,7 +113,7 @@ def test_the_forced_node_keeps_its_quorum_queues(cluster):
         restore(node, cluster.folder / f"backup-{node.short}")
     a.launch().await_operators().ctl("force_boot")
     cluster.await_running(a.await_serving(), b.start(), c.start())
-    assert [drained(b, queue) for queue in ("m", "mq")] == [[b"c", b"b", b"a"]] * 2
+    assert [drained_after_force(b, queue) for queue in ("m", "mq")] == [[b"c", b"b", b"a"]] * 2
 
 
 def test_an_offline_removal_keeps_the_restored_queues(cluster):
@@ -127,7 +132,7 @@ def test_an_offline_removal_keeps_the_restored_queues(cluster):
     wait_for(lambda: a.log().count("unreachable: no heartbeat") >= 2, what="a misses the other nodes")
     a.ctl("forget_cluster_node", "--offline", c.name)
     cluster.await_running(a.await_serving(), b.start())
-    assert drained(b) == [b"c", b"b", b"a"]
+    assert drained_after_force(b) == [b"c", b"b", b"a"]
 
 
 def test_a_restored_member_replaces_no_newer_copy(cluster):
@@ -171,7 +176,7 @@ def test_an_empty_mirror_replaces_no_restored_queue(cluster):
     wait_for(lambda: "for a decision about queues" in owner.log(), what="the owner waits")
     owner.await_operators().ctl("doctor", exit_code=69, output="such as 'm'")
     owner.ctl("start_app")
-    assert drained(cluster.await_running(*members)[0]) == numbered(100)
+    assert drained_after_force(cluster.await_running(*members)[0]) == numbered(100)
 
 
 def test_a_backup_from_before_the_cluster_stays_alone(cluster):

@@ -5,7 +5,7 @@ import shutil
 
 from tests.support.certificates import Authority
 from tests.support.cluster import SHORT_WAIT
-from tests.support.doctor import find, follow, healthy, problems, repair, with_messages
+from tests.support.doctor import KEPT, find, follow, healthy, problems, repair, with_messages
 from tests.support.mirrored import drained, fill
 from tests.support.network import PAUSE, cut, three_nodes
 from tests.support.ports import free_port
@@ -142,14 +142,30 @@ def test_lost_only_disc_node_is_replaced(cluster):
 
 
 def test_disc_node_continues_after_its_ram_nodes_are_killed(cluster):
-    """The nodes elect no leader, and the disc node continues without the lost changes."""
+    """The nodes elect no leader while one is missing. When it is started, the disc node continues by itself, and the
+    replicas of the forgotten failover are republished."""
     a, b, c = healthy(cluster, "disc", "ram", "ram")
     a.kill()
     cluster.await_running(b, c)
     b.kill(), c.kill()
-    for node in (b, c, a):
+    for node in (b, a):
         node.launch().await_operators()
-    repair(b, "no_leader", 1, loses=True)
+    follow(b, "no_leader", by_hand=c.launch)
+    cluster.await_running(*(node.await_serving() for node in (a, b, c)))
+    assert drained(b, "kept", skips_flagged_copies=True) == KEPT
+
+
+def test_disc_node_is_forced_after_a_ram_node_is_lost(cluster):
+    """force_boot ends the wait for a node that never returns."""
+    a, b, c = healthy(cluster, "disc", "ram", "ram")
+    a.kill()
+    cluster.await_running(b, c)
+    b.kill(), c.kill()
+    for node in (b, a):
+        node.launch().await_operators()
+    follow(b, "no_leader", 1, loses=True)
+    cluster.await_running(a.await_serving(), b.await_serving())
+    assert drained(b, "kept", skips_flagged_copies=True) == KEPT
 
 
 def test_single_disc_node_gets_a_second_one(cluster):
