@@ -83,6 +83,7 @@ class ArchiveImport : public std::enable_shared_from_this<ArchiveImport> {
     const JsonMap summary{{"imported", imported_},
                           {"skipped", skipped_},
                           {"other_files", JsonList(archive_.other_files.begin(), archive_.other_files.end())}};
+    if (imported_ == 0) return AdminResult(JsonValue(summary));
     return NodeCommandStep{.command = ImportFile{std::move(file_), vhost_},
                            .resume = [summary](AdminResult result, const AdminContext&) {
                              return RequestStep(result ? AdminResult(JsonValue(summary)) : std::move(result));

@@ -54,6 +54,7 @@ CREATIONS = [
     ("move_messages", {"destination": "other", "dry_run": True}),
     ("rebalance", {"dry_run": True}),
     ("rebalance", {}),
+    ("preview_policy", {"pattern": ".*", "definition": {"max-length": 1}, "priority": 9}, "previewed"),
     ("set_config", {"content": "a"}),
     ("set_config", {"content": "b"}),
     ("import_definitions", {"queues": [{"vhost": "/", "name": "imported", "durable": True}]}),

@@ -114,7 +114,7 @@ def test_every_field_of_an_object_has_its_described_type(api):
             schema = ROUTES[route_id][2]["responses"]["200"]["content"]["application/json"]["schema"]
             assert not fields_without_schema(response.json, schema), route_id
             seen.update(re.findall(r"schemas/(\w+)", str(schema)))
-    assert SCHEMAS.keys() - seen == {"Error", "Rate", "MessageStats", "Message", "PublishMessageResult"}
+    assert SCHEMAS.keys() - seen == {"Error", "Rate", "MessageStats", "Message", "PublishMessageResult", "PreviewPolicy"}
 
 
 def test_objects_of_a_stopped_node_have_the_described_types(cluster):

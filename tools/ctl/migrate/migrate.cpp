@@ -48,6 +48,12 @@ bool is_drained(const JsonList& rows) {
          std::ssize(rows);
 }
 
+// Warren accepts a file without definitions only if it is an export.
+std::string as_export(JsonMap definitions) {
+  definitions["rabbit_version"] = kEmulatedRelease;
+  return to_json(definitions);
+}
+
 class Migration {
  public:
   Migration(const Invocation& invocation, NodeClient& client, const ToolEnvironment& environment, NodeUrl url)
@@ -102,7 +108,7 @@ class Migration {
 
   MigrationPlan make_plan(bool is_resumed) {
     const auto refused_of = [this](const JsonMap& definitions) {
-      return brokers_.warren_rows("check_definitions", {{"definitions", to_json(definitions)}});
+      return brokers_.warren_rows("check_definitions", {{"definitions", as_export(definitions)}});
     };
     const bool has_backend = fields_of(brokers_.ask_warren("status")).contains("auth_backends");
     MigrationPlan plan = plan_migration(survey_, present_, {scope_, is_outbound_, is_resumed, refused_of, has_backend});
@@ -131,8 +137,7 @@ class Migration {
     if (is_outbound_) return export_definitions(plan.definitions);
     JsonMap wanted = plan.definitions;
     if (!with_links) remove_links(wanted);
-    wanted["rabbit_version"] = kEmulatedRelease;  // an import accepts an export even if it is empty
-    brokers_.ask_warren("import_definitions", {{"definitions", to_json(wanted)}, {"balanced", true}});
+    brokers_.ask_warren("import_definitions", {{"definitions", as_export(std::move(wanted))}, {"balanced", true}});
   }
 
   // One by one, because RabbitMQ stops at the first that it refuses.
