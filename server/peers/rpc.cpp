@@ -120,8 +120,9 @@ void RpcEndpoint::reply(std::uint64_t rpc_id, std::string_view response) {
   if (found == inbound_calls_.end() || !found->second.has_request) return;
   const std::shared_ptr<FrameSocket> socket = found->second.socket;
   const bool fits = response.size() <= cluster::kRpcBytesMax;
-  socket->send(fits ? make_frame(PeerFrame::rpc_response, response)
-                    : make_frame(PeerFrame::rejection, "the response is too long"));
+  // At once, because the request may have made the node restart, which ends this thread's event loop.
+  socket->send_now(fits ? make_frame(PeerFrame::rpc_response, response)
+                        : make_frame(PeerFrame::rejection, "the response is too long"));
   socket->close_when_written();
   found->second.deadline->cancel();
   inbound_calls_.erase(found);
