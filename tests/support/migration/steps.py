@@ -74,7 +74,10 @@ class Machines:
 
     def run(self, host, command):
         process = self.start(host, command, subprocess.PIPE)
-        output, _ = process.communicate(timeout=LONG)
+        try:
+            output, _ = process.communicate(timeout=LONG)
+        except subprocess.TimeoutExpired as expired:
+            raise AssertionError(f"'{command}' has not ended, and has printed {expired.output!r}") from None
         log = (self.cluster.folder / host / "log").read_text()
         assert process.returncode == 0, f"the exit code of '{command}', which prints {output[-1500:] + log[-400:]!r}"
         return output

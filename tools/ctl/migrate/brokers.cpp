@@ -123,8 +123,11 @@ JsonList Brokers::link_rows(const Survey& survey) {
 }
 
 JsonList Brokers::list_rabbit_connections(const Survey& survey) {
+  // RabbitMQ's tracking can list a short connection long after its end, so it only fills the gaps in the statistics.
+  const auto lacks_statistics = [](const JsonValue& node) { return !integer_of(fields_of(node), "uptime"); };
   JsonList tracked;
-  if (survey.has_statistics() && !survey.is_warren())
+  if (survey.has_statistics() && !survey.is_warren() &&
+      std::ranges::any_of(items_of(ask_rabbit("nodes?columns=name,uptime")), lacks_statistics))
     tracked = items_of(ask_rabbit("connections?disable_stats=true&columns=name,vhost,user"));
   const std::string path =
       "connections?columns=name,vhost,user,user_provided_name,host,peer_host,protocol,auth_mechanism";

@@ -327,8 +327,11 @@ class Migration {
         refreshed_ms = client_.now_ms();
       }
       if (!source.down_nodes.empty()) brokers_.fail(down_node_text(source.down_nodes.front()));
-      if (const std::string error = brokers_.take_error(); !error.empty() && error != last_obstacle)
-        say("Waiting: " + (last_obstacle = error));
+      std::string obstacle = brokers_.take_error();
+      if (const auto clients = remaining_clients(source, rows);
+          obstacle.empty() && is_drained(rows) && !clients.empty())
+        obstacle = fmt::format("{} still has clients, such as the connection {}", source_name(), clients.front());
+      if (!obstacle.empty() && obstacle != last_obstacle) say("Waiting: " + (last_obstacle = obstacle));
     }
     say("Timed out waiting. The migration continues.");
     return manage::kTemporary;

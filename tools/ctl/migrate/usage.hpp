@@ -41,8 +41,8 @@ void add_queue(std::string_view vhost, const JsonMap& queue, const MigrationScop
 // them, but has no counts.
 void add_rabbit_queues(const JsonList& counted, const JsonList& listed, const MigrationScope& scope, Usage& usage);
 
-// Returns `detailed`, which RabbitMQ takes from its statistics, plus the `tracked` connections that it lacks: new ones,
-// and those of nodes without statistics.
+// Returns `detailed`, which RabbitMQ takes from its statistics, plus the `tracked` connections that it lacks, such as
+// those of nodes without statistics.
 JsonList merge_connections(JsonList detailed, const JsonList& tracked);
 // Removes the connections that the migration has opened. Without statistics, RabbitMQ does not report a connection's
 // label, so they are recognized by their number: if a user has no more unlabelled connections to a vhost than the
