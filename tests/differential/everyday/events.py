@@ -35,7 +35,7 @@ class Event:
     nodes_max: int = 3
     has_idle_node: bool = False  # node a is the affected one, and no client connects to it
     settings: tuple = ()  # lines of the configuration of both brokers
-    known_worse: tuple = ()  # the columns in which a pair is worse than on RabbitMQ (known issue 115)
+    known_worse: tuple = ()  # the columns in which a pair is worse than on RabbitMQ; see docs/known-issues.md
 
 
 def pause(seconds, trial):

@@ -56,4 +56,4 @@ def test_clients_are_no_worse_off_than_on_rabbitmq(request, started, shape, even
     if wrong := list(table.wrong_cells(warren, rabbitmq, [column for column in table.COLUMNS if column not in known])):
         pytest.fail("\n".join(wrong), pytrace=False)
     if wrong := list(table.wrong_cells(warren, rabbitmq, known)):
-        pytest.xfail("known issue 115:\n" + "\n".join(wrong))
+        pytest.xfail("listed in docs/known-issues.md:\n" + "\n".join(wrong))

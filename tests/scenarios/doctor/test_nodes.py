@@ -141,15 +141,21 @@ def test_lost_only_disc_node_is_replaced(cluster):
     repair(b, "node_down", 1)
 
 
-def test_disc_node_continues_after_its_ram_nodes_are_killed(cluster):
-    """The nodes elect no leader while one is missing. When it is started, the disc node continues by itself, and the
-    replicas of the forgotten failover are republished."""
+def without_leader(cluster):
+    """Kills the disc node, and both ram nodes after their failover. Restarts all nodes but the last, and returns them."""
     a, b, c = healthy(cluster, "disc", "ram", "ram")
     a.kill()
     cluster.await_running(b, c)
     b.kill(), c.kill()
     for node in (b, a):
         node.launch().await_operators()
+    return a, b, c
+
+
+def test_disc_node_continues_after_its_ram_nodes_are_killed(cluster):
+    """The nodes elect no leader while one is missing. When it is started, the disc node continues by itself, and the
+    replicas of the forgotten failover are republished."""
+    a, b, c = without_leader(cluster)
     follow(b, "no_leader", by_hand=c.launch)
     cluster.await_running(*(node.await_serving() for node in (a, b, c)))
     assert drained(b, "kept", skips_flagged_copies=True) == KEPT
@@ -157,12 +163,7 @@ def test_disc_node_continues_after_its_ram_nodes_are_killed(cluster):
 
 def test_disc_node_is_forced_after_a_ram_node_is_lost(cluster):
     """force_boot ends the wait for a node that never returns."""
-    a, b, c = healthy(cluster, "disc", "ram", "ram")
-    a.kill()
-    cluster.await_running(b, c)
-    b.kill(), c.kill()
-    for node in (b, a):
-        node.launch().await_operators()
+    a, b, _ = without_leader(cluster)
     follow(b, "no_leader", 1, loses=True)
     cluster.await_running(a.await_serving(), b.await_serving())
     assert drained(b, "kept", skips_flagged_copies=True) == KEPT
