@@ -197,3 +197,18 @@ def test_syntax_of_version_2_leads_to_the_real_tool(ours):
         code, _, errors = ours(line)
         assert code == 1 and "rabbitmqadmin-ng" in errors, line
     assert "rabbitmqadmin-ng" not in ours("list nonsense")[2]
+
+
+def test_a_configuration_file_is_never_ignored(cluster, ours):
+    """A file from Windows selects its vhost, and a file without a section is refused."""
+    api = single(cluster)
+    api.put("vhosts/other", {})
+    for vhost in ("%2F", "other"):
+        api.put(f"queues/{vhost}/q", {})
+    file, settings = cluster.folder / ".rabbitmqadmin.conf", f"port = {api.node.http_port}\r\nvhost = other\r\n"
+    file.write_bytes(settings.encode())
+    code, _, errors = ours(f"--port {api.node.http_port} delete queue name=q")
+    assert code != 0 and "a section such as [default] must come first" in errors, errors
+    file.write_bytes(f"[default]\r\n{settings}".encode("utf-8-sig"))
+    assert ours(f"--port {api.node.http_port} delete queue name=q")[0] == 0
+    assert [queue["vhost"] for queue in api.get("queues")] == ["/"]
