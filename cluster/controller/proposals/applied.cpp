@@ -49,7 +49,9 @@ void Proposals::step(CommandApplied input, const ClusterView& view, Instant now,
     own->applied_at = now;
     last_applied_at_ = now;
     own->changed = input.changed;
-    effects.is_used = own->changed && own->is_by_user && own->type == kDefinitions;
+    // The repetition of a change that was reported as failed, but committed after all, changes nothing itself.
+    if (own->is_by_user && own->type == kDefinitions && !input.error)
+      effects.is_used = std::exchange(has_failed_change_, false) || own->changed;
     own->error = std::move(input.error);
     find_next_part(*own, view);
   }

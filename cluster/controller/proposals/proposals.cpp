@@ -480,6 +480,7 @@ void Proposals::fail(ProposalSeq seq, ClientError why, const ClusterView& view, 
 
 void Proposals::complete(ProposalSeq seq, std::optional<ClientError> error, StepEffects& effects) {
   const LocalProposal own = pending_.take(seq);
+  has_failed_change_ |= own.is_by_user && own.type == kDefinitions && own.was_sent && !own.applied;
   if (own.deletion && !error) error = own.deletion->withdrawn_for;
   if (own.deletion)
     effects.output.session_messages.push_back(

@@ -67,6 +67,20 @@ TEST_CASE("a change of definitions waits while a lost quorum may return") {
   for (const AdminReply& answer : cluster.node(2).admin_replies) CHECK_FALSE(answer.error.has_value());
 }
 
+TEST_CASE("a failed change that a recovery commits counts as use when the user repeats it") {
+  ControllerCluster cluster;
+  cluster.feature_levels = {{1, kFeatureLevel}, {2, kFeatureLevel}};
+  cluster.start({Kinds::disc, Kinds::disc});
+  const std::uint32_t leader = cluster.leader().value;
+  cluster.node(leader).disconnected = true;
+  REQUIRE(cluster.add_vhost(leader, "v", 5000).starts_with("no majority"));
+  cluster.advance(cluster.settings.wait_limit_ms + 5000);
+  REQUIRE(cluster.node(leader).catalog->find_vhost("v") != nullptr);
+  CHECK_FALSE(cluster.node(leader).controller->generation().is_used);
+  REQUIRE(cluster.add_vhost(leader, "v") == "");
+  CHECK(cluster.node(leader).controller->generation().is_used);
+}
+
 TEST_CASE("no change is rejected if the majority returns in time") {
   ControllerCluster cluster;
   cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
