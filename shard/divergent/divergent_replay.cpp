@@ -264,7 +264,8 @@ void DivergentReplay::on_ended(QueueReplay& replay, ConfirmedPublisher::EndedPub
       ++replay.result.messages;
       replay.rejected_since = kNever;
       replay.window = std::min(replay.window + 1, kUnconfirmedMax);
-      replay.held.obstacle = ReplayObstacle::none;
+      // A confirm waits for the disk, so it can follow the rejection of a later message.
+      if (replay.retry_at <= now) replay.held.obstacle = ReplayObstacle::none;
       continue;
     }
     replay.repeats.emplace(position, std::move(one.publish));
