@@ -147,6 +147,12 @@ void ClusterChecks::on_state_lost(const Member& member, Revision stored) {
   });
 }
 
+void ClusterChecks::forget_generation(std::uint64_t generation) {
+  const auto is_of_it = [&](const auto& entry) { return entry.first.first == generation; };
+  std::erase_if(catalogs_, is_of_it);
+  std::erase_if(leaders_, is_of_it);
+}
+
 void ClusterChecks::check_disk_of_ram_node(const Member& member, const shard::RecoveredNode& recovered) {
   const auto fail = [&](std::string_view what) {
     sim_.fail("ram nodes keep definitions in memory", "{} has {} on its disk", member.identity.name, what);

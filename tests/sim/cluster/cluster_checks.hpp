@@ -86,6 +86,7 @@ class ClusterChecks {
   // The member has recovered after a power loss. Catalog revisions that only it had seen, and that its disk lost, may
   // come again with other contents.
   void on_state_lost(const Member& member, Revision stored);
+  void forget_generation(std::uint64_t generation);
   // Checks that a ram node or witness has stored no definitions except its own queues, and no Raft log.
   void check_disk_of_ram_node(const Member& member, const shard::RecoveredNode& recovered);
   // Call after a step of the controller shard. Checks that a term has one leader, and that equal revisions have equal

@@ -17,6 +17,11 @@ constexpr Micros kDownMax = 1500 * kMilli;
 // Swarms take the least time.
 constexpr Mix kElasticBases[] = {Mix::swarm, Mix::quorum, Mix::swarm, Mix::partitions, Mix::swarm, Mix::swarm};
 
+Mix base_of(Mix mix, std::uint64_t seed) {
+  if (mix == Mix::elastic) return kElasticBases[seed % std::size(kElasticBases)];
+  return mix == Mix::splits ? Mix::swarm : mix;
+}
+
 broker::NodeKind random_kind(Rng& rng) {
   const std::uint64_t dice = rng.below(10);
   return dice < 6 ? broker::NodeKind::disc : dice < 9 ? broker::NodeKind::ram : broker::NodeKind::witness;
@@ -42,10 +47,9 @@ void release_postponed(std::multimap<Micros, ScheduledEvent>& schedule, MemberIn
 }  // namespace
 
 World::World(std::uint64_t seed, Mix mix, bool with_story, std::size_t nodes)
-    : World(seed, mix == Mix::elastic ? kElasticBases[seed % std::size(kElasticBases)] : mix, mix == Mix::elastic,
-            with_story, nodes) {}
+    : World(seed, base_of(mix, seed), mix, with_story, nodes) {}
 
-World::World(std::uint64_t seed, Mix mix, bool is_elastic, bool with_story, std::size_t nodes)
+World::World(std::uint64_t seed, Mix mix, Mix variant, bool with_story, std::size_t nodes)
     : rng_(seed),
       trigger_rng_(~seed),
       mirror_rng_(~seed),
@@ -71,7 +75,7 @@ World::World(std::uint64_t seed, Mix mix, bool is_elastic, bool with_story, std:
   group_.raft.snapshot_every_entries = 4 + rng_.below(60);
   group_.raft.trailing_entries = rng_.below(20);
   group_.placement.is_automatic = false;
-  if (is_elastic) elastic_.emplace(*this, broker::hash_number(seed));
+  if (variant == Mix::elastic) elastic_.emplace(*this, broker::hash_number(seed));
   storage_plan_.enabled = true;
   storage_plan_.segment_bytes = 64 << 10;
   storage_plan_.disk.latency_max = 1 + random(30 * kMilli);
@@ -98,7 +102,8 @@ World::World(std::uint64_t seed, Mix mix, bool is_elastic, bool with_story, std:
   }
   if (mix == Mix::shovels) links_.emplace(*this, rng_.next());
   if (mix == Mix::swarm) plan_paging();
-  if (mix == Mix::swarm) swarm_.emplace(*this, rng_.next());
+  if (mix == Mix::swarm)
+    swarm_.emplace(*this, rng_.next(), variant == Mix::splits ? swarm::Focus::recovery : swarm::Focus::none);
   const bool two = scenario_ == Scenario::split;
   const bool is_for_counting = nodes != 0;
   const bool needs_three = mix == Mix::failovers || mix == Mix::partitions;
@@ -106,14 +111,16 @@ World::World(std::uint64_t seed, Mix mix, bool is_elastic, bool with_story, std:
   if (mix == Mix::overload) nodes = rng_.one_in(3) ? 2 : 3;
   if (mix == Mix::everyday) nodes = 2 + rng_.below(2);
   if (mix == Mix::retries) nodes = rng_.one_in(4) ? 2 : 3;
+  if (variant == Mix::splits) nodes = rng_.one_in(4) ? 3 : 2;
   if (nodes == 0)
     nodes = two           ? 2
             : needs_three ? 3 + rng_.below(4)
                           : 2 + rng_.below(quorum_ || links_ || swarm_ || mix == Mix::pauses ? 4 : 6);
   if (elastic_ && !two) ++nodes;
   create_members(nodes);
+  if (variant == Mix::splits && rng_.one_in(3)) members_.back()->identity.kind = broker::NodeKind::ram;
   const bool is_scripted = mix == Mix::overload || mix == Mix::everyday || mix == Mix::retries;
-  if (mix != Mix::membership && !is_scripted && !is_elastic && !is_for_counting) plan_upgrade();
+  if (mix != Mix::membership && !is_scripted && !elastic_ && !is_for_counting) plan_upgrade();
   if (elastic_) elastic_->choose_zones();
   if (mix == Mix::pauses) pauses_.emplace(*this, rng_.next());
   if (mix == Mix::overload) overload_.emplace(*this, rng_.next());

@@ -20,7 +20,7 @@ const std::map<std::string_view, Mix> kMixes{
     {"partitions", Mix::partitions}, {"registry", Mix::registry},     {"quorum", Mix::quorum},
     {"shovels", Mix::shovels},       {"swarm", Mix::swarm},           {"disks", Mix::disks},
     {"elastic", Mix::elastic},       {"pauses", Mix::pauses},         {"overload", Mix::overload},
-    {"everyday", Mix::everyday},     {"retries", Mix::retries},
+    {"everyday", Mix::everyday},     {"retries", Mix::retries},       {"splits", Mix::splits},
 };
 
 struct Options {
@@ -65,8 +65,8 @@ int main(int count, char** arguments) {
   if (!options) {
     fmt::print("usage: cluster-sim [--seeds N] [--seed FIRST] [--mix MIX] [--story]\n");
     fmt::print(
-        "MIX: mirrors, failovers, membership, partitions, registry, quorum, disks, shovels, swarm, elastic, "
-        "pauses, overload, everyday or retries\n");
+        "MIX: mirrors, failovers, membership, partitions, registry, quorum, disks, shovels, swarm, splits, "
+        "elastic, pauses, overload, everyday or retries\n");
     fmt::print("--count-messages NODES: counts the messages between that many nodes, at least three\n");
     return 64;
   }

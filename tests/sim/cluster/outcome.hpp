@@ -13,6 +13,7 @@ namespace warren::sim::multi_node {
 // The main subject of the workload.
 // `failovers` is `mirrors` with the scenario of that name, `quorum` is `mirrors` with QuorumWork, and
 // `disks` is `quorum` with DiskWork. `elastic` adds ElasticWork to a mix that depends on the seed.
+// `splits` is `swarm` on the smallest clusters, with the faults and features that bear on a recovery.
 enum class Mix : std::uint8_t {
   definitions,
   mirrors,
@@ -24,6 +25,7 @@ enum class Mix : std::uint8_t {
   disks,
   shovels,
   swarm,
+  splits,
   elastic,
   pauses,
   overload,

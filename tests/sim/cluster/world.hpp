@@ -79,8 +79,8 @@ class World {
     Micros at = 0;
   };
 
-  // `mix` is not Mix::elastic.
-  World(std::uint64_t seed, Mix mix, bool is_elastic, bool with_story, std::size_t nodes);
+  // `variant` is the mix that was asked for, and `mix` the one that it is based on.
+  World(std::uint64_t seed, Mix mix, Mix variant, bool with_story, std::size_t nodes);
 
   // world.cpp: time, steps, effects
   void schedule(Micros delay, MemberIndex index, WorldEvent event) {

@@ -191,6 +191,20 @@ bool ElasticWork::has_divergent_messages(NodeId node) const {
   return member != nullptr && std::ranges::any_of(member->threads, is_replaying);
 }
 
+// Whether a queue moves to a node that cannot catch up, because that queue is too full for the node's divergent
+// messages.
+bool ElasticWork::awaits_consumers() const {
+  bool is_waiting = false;
+  for (const auto& member : world_.members_)
+    for (const ShardThread& thread : member->threads)
+      thread.shard->queues().divergent().for_each([&](const shard::HeldMessages& held) {
+        const broker::QueueDefinition* queue = thread.shard->catalog().queue(held.queue.definition.ref.id);
+        is_waiting |= queue != nullptr && queue->mirrored_by(member->identity.self) &&
+                      held.obstacle == manage::ReplayObstacle::rejected;
+      });
+  return is_waiting;
+}
+
 void ElasticWork::finish_decommissions() {
   std::string left;
   const auto have_ended = [&] {
@@ -206,7 +220,7 @@ void ElasticWork::finish_decommissions() {
     return left.empty() && world_.leader() != nullptr &&
            std::ranges::all_of(world_.members_, [&](const auto& member) { return !is_removed(*member); });
   };
-  if (!world_.wait_for(kMovesEndWithin, have_ended) && !world_.sim_.failed())
+  if (!world_.wait_for(kMovesEndWithin, have_ended) && !world_.sim_.failed() && !awaits_consumers())
     world_.sim_.fail("a decommission ends", "{} is still there", left);
 }
 
@@ -227,7 +241,7 @@ bool ElasticWork::rebalance() {
     if (world_.wait_for(kMovesEndWithin, [&] { return is_ready() && catalog().rebalance().begun_at != former; }))
       return true;
   }
-  if (!world_.sim_.failed()) world_.sim_.fail("a rebalance ends", "it is still running");
+  if (!world_.sim_.failed() && !awaits_consumers()) world_.sim_.fail("a rebalance ends", "it is still running");
   return false;
 }
 

@@ -47,6 +47,7 @@ class ElasticWork {
   bool is_removed(const Member& member) const;
   bool may_stay(const broker::NodeDefinition& node) const;
   bool has_divergent_messages(NodeId node) const;
+  bool awaits_consumers() const;
   bool rebalance();
   void check_shares();
 

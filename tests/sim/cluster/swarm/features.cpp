@@ -17,6 +17,22 @@ constexpr std::string_view kUsesAllTables = "the simulator uses every argument, 
 constexpr broker::QueueType kDeclarableTypes[] = {broker::QueueType::classic, broker::QueueType::quorum,
                                                   broker::QueueType::stream};
 
+constexpr std::string_view kRecoveryFeatures[] = {"splits",
+                                                  "frequent splits",
+                                                  "lost disc nodes",
+                                                  "classic",
+                                                  "first policy",
+                                                  "mirrors",
+                                                  "auto-delete queues",
+                                                  "x-expires",
+                                                  "queue.delete",
+                                                  "if-unused",
+                                                  "basic.consume",
+                                                  "basic.cancel",
+                                                  "deletions only during splits",
+                                                  "no operators",
+                                                  "quiet start"};
+
 using MakeValue = std::function<amqp::Value(Rng&)>;
 
 MakeValue number_between(std::int64_t low, std::int64_t high) {
@@ -128,8 +144,8 @@ bool conflicts(const amqp::Table& definition, std::string_view key) {
 
 std::string queue_name(std::size_t queue) { return fmt::format("q{}", queue); }
 
-Features::Features(SimContext& sim, std::uint64_t seed)
-    : sim_(sim), rng_(seed), salt_(rng_.next()), quarters_(1 + rng_.below(3)) {
+Features::Features(SimContext& sim, std::uint64_t seed, Focus focus)
+    : sim_(sim), rng_(seed), focus_(focus), salt_(rng_.next()), quarters_(1 + rng_.below(3)) {
   check_tables();
   std::vector<std::string_view> names;
   for (const broker::QueueType type : kDeclarableTypes) names.push_back(broker::queue_type_name(type));
@@ -152,10 +168,23 @@ void Features::check_tables() {
 }
 
 // The name is hashed, so that a new feature does not change which other ones a seed uses.
-bool Features::has(std::string_view feature) const {
+std::uint64_t Features::hash_of(std::string_view feature) const {
   std::uint64_t hash = salt_;
   for (const char letter : feature) hash = Rng(hash + static_cast<unsigned char>(letter)).next();
-  return hash % 4 < quarters_;
+  return hash;
+}
+
+bool Features::is_in_focus(std::string_view feature) const {
+  return focus_ == Focus::recovery && std::ranges::count(kRecoveryFeatures, feature) != 0;
+}
+
+bool Features::has(std::string_view feature) const {
+  return hash_of(feature) % 4 < (is_in_focus(feature) ? 3 : quarters_);
+}
+
+bool Features::has_fault(std::string_view fault) const {
+  if (focus_ == Focus::none) return has(fault);
+  return hash_of(fault) % 16 < (is_in_focus(fault) ? 9 : 1);
 }
 
 std::vector<std::string_view> Features::subset(const std::vector<std::string_view>& names) {

@@ -47,14 +47,24 @@ const auto& pick(const Range& range, Rng& rng) {
   return std::data(range)[rng.below(std::size(range))];
 }
 
+// The features that a seed prefers.
+enum class Focus : std::uint8_t {
+  none,
+  recovery,  // splits, lost disc nodes and queues that are deleted meanwhile, with few other faults to end them early
+};
+
 class Features {
  public:
   // Chooses the subset. Reports a violation if the product's tables have an argument, a policy key or an exchange type
   // for which the simulator has no value, so that a new one cannot stay untested.
-  Features(SimContext& sim, std::uint64_t seed);
+  Features(SimContext& sim, std::uint64_t seed, Focus focus);
 
   // Returns whether this seed uses the feature. The answer for a name is the same throughout the seed.
   bool has(std::string_view feature) const;
+  // Like has(), but false in a seed without a focus.
+  bool prefers(std::string_view feature) const { return is_in_focus(feature) && has(feature); }
+  // Like has(), but with a focus, a fault outside of it is rare.
+  bool has_fault(std::string_view fault) const;
 
   // Returns a valid declaration of the queue with this number, without vhost and owner. Its dead letters go to a queue
   // with the same or a lower number.
@@ -65,6 +75,8 @@ class Features {
 
  private:
   void check_tables();
+  std::uint64_t hash_of(std::string_view feature) const;
+  bool is_in_focus(std::string_view feature) const;
   // `key`: a policy key, or an argument without "x-". `queue`: the highest number that may get dead letters.
   amqp::Value make_value(std::string_view key, std::size_t queue);
   void complete_arguments(broker::QueueDefinition& queue, std::size_t number);
@@ -74,6 +86,7 @@ class Features {
 
   SimContext& sim_;
   Rng rng_;
+  Focus focus_;
   std::uint64_t salt_;      // decides has()
   std::uint64_t quarters_;  // the share of the features that the seed uses: 1, 2 or 3 quarters
   std::vector<std::string_view> queue_types_;

@@ -12,11 +12,19 @@ namespace {
 
 // The time in which a confirm on any shard reaches the node's controller.
 constexpr Micros kNoticedWithin = 200 * kMilli;
+// The time in which a majority commits what was proposed before.
+constexpr Micros kCommittedWithin = 1500 * kMilli;
 
 // Whether the node is still the only member of a generation that it has begun.
 bool continues_alone(const Member& member) {
   const cluster::Controller& controller = *member.controller();
   return controller.generation().recovered_by == member.identity.name && controller.is_only_member();
+}
+
+bool has_clients(const Member& member) {
+  return std::ranges::any_of(member.session_shards, [&](const auto& entry) {
+    return member.threads[entry.second].shard->sessions().session(entry.first) != nullptr;
+  });
 }
 
 // Returns the numbers of the messages that the node's replica has in memory.
@@ -63,16 +71,24 @@ void SplitWatch::on_restore(const Member& member) {
 void SplitWatch::observe_log(const Member& member, const shard::ShardEffects& effects) {
   NodeView& node = nodes_[member.index];
   const cluster::LogGeneration& log = member.controller()->generation();
-  const bool has_operator = std::ranges::any_of(effects.admin_replies, &cluster::AdminReply::changed);
-  if (has_operator || !member.session_shards.empty()) visited_.insert(log.id);
+  const bool is_successor = std::ranges::count(log.ancestors, node.log.id) != 0;
+  const bool has_operator = std::ranges::any_of(effects.admin_replies, [](const auto& one) { return !one.error; });
+  // The clients of a node that has just yielded have used its former generation.
+  if (has_operator || has_clients(member)) visited_.insert(is_successor ? log.id : node.log.id);
   if (node.incarnation != member.identity.incarnation) node.served_at = kNotYet;
+  const cluster::ClusterView view = member.controller()->view();
+  if (view.is_disc_alive || !view.raft.leader || !view.is_majority_reachable())
+    node.commits_without_disc_since = kNotYet;
+  else if (node.commits_without_disc_since == kNotYet)
+    node.commits_without_disc_since = sim_.now;
   if (log.id == node.log.id) return;
-  const bool has_lost = std::ranges::count(log.ancestors, node.log.id) == 0;
   const bool has_served = node.served_at != kNotYet && node.served_at + kNoticedWithin < sim_.now;
-  if (has_lost && has_served && !visited_.contains(log.id) && log.operator_recoveries == node.log.operator_recoveries)
+  if (!is_successor && has_served && !visited_.contains(log.id) &&
+      log.operator_recoveries == node.log.operator_recoveries)
     sim_.fail("a side that has served clients wins over an idle one", "{} yields to {}", member.identity.name,
               log.recovered_by);
   node.log = log;
+  node.log_since = sim_.now;
   node.served_at = kNotYet;
 }
 
@@ -135,7 +151,10 @@ void SplitWatch::on_deleted(const Member& member, std::size_t number, const Know
   sim_.log("{} deletes {} (id {})", member.identity.name, queue.declaration.name, known.id.value);
   queue.deletions.push_back(std::move(deletion));
   const bool is_automatic = queue.open_deletes + queue.open_deletes_if_unused == 0;
-  if (known.is_durable && is_automatic && known.owned_since > disc_node_up_at_ && member.serving)
+  const Micros since = nodes_[member.index].commits_without_disc_since;
+  const bool was_proposed_later =
+      known.owned_since > disc_node_up_at_ || (since != kNotYet && sim_.now > since + kCommittedWithin);
+  if (known.is_durable && is_automatic && was_proposed_later && member.serving)
     sim_.fail("without a disc node, no durable queue is deleted as unused", "{} deletes {}", member.identity.name,
               queue.declaration.name);
 }
@@ -152,12 +171,38 @@ void SplitWatch::observe_shard(const Member& member, ShardIndex index) {
     for (std::size_t number = 0; number < history_.queues.size(); ++number)
       if (held.queue.definition.name == queue_name(number)) nodes_[member.index].divergent.insert(number);
   });
+  const bool has_lost =
+      is_same_process && !view.generations.ids.empty() && !generations.contains(view.generations.ids.back());
+  if (has_lost) check_deleted_queues(member, shard, view);
+  view.ready.clear();
+  for (const auto& [number, known] : nodes_[member.index].queues)
+    if (known.is_durable && known.owned_since != kNotYet && shard.queues().has(known.id))
+      view.ready[known.id] = shard.queues().queue(known.id).depth().ready;
   if (view.generations.ids == generations.ids) return;
   const broker::GenerationHistory former = std::exchange(view.generations, generations);
-  if (!is_same_process || former.ids.empty() || generations.contains(former.ids.back())) return;
+  if (!has_lost) return;
   for (const std::uint64_t id : former.ids)
     if (!generations.contains(id)) history_.discarded_at.try_emplace(id, sim_.now);
   check_discarded(member, index, former);
+}
+
+// The balance cannot check this, because any later deletion of a queue with that name explains a missing message.
+void SplitWatch::check_deleted_queues(const Member& member, const shard::Shard& shard, const ShardView& former) {
+  std::map<QueueId, std::uint64_t> kept;
+  shard.queues().divergent().for_each(
+      [&](const shard::HeldMessages& held) { kept[held.queue.definition.ref.id] += held.count; });
+  const broker::GenerationHistory& winner = shard.catalog().counters().generations;
+  for (const QueueHistory& queue : history_.queues)
+    for (const Deletion& deletion : queue.deletions) {
+      const bool is_of_winner = !deletion.lineage.empty() && winner.contains(deletion.lineage.back()) &&
+                                !former.generations.contains(deletion.lineage.back());
+      const auto ready = former.ready.find(deletion.id);
+      if (!is_of_winner || deletion.at >= nodes_[member.index].log_since || ready == former.ready.end()) continue;
+      if (kept[deletion.id] < ready->second)
+        return sim_.fail("the loser keeps its messages of a queue that the winner has deleted",
+                         "{} keeps {} of {} in {}", member.identity.name, kept[deletion.id], ready->second,
+                         queue.declaration.name);
+    }
 }
 
 void SplitWatch::check_discarded(const Member& member, ShardIndex index, const broker::GenerationHistory& former) {
@@ -167,10 +212,10 @@ void SplitWatch::check_discarded(const Member& member, ShardIndex index, const b
     if (session != nullptr && session->running() && !session->is_forced_to_close() && session->session_state().vhost)
       return sim_.fail("the losing side closes its connections", "{} keeps one", member.identity.name);
   }
-  // In an ordinary split, both sides have begun one generation from the same catalog.
+  // In an ordinary split, both sides have begun one generation from the same catalog, and neither from a backup.
   const broker::GenerationHistory& winner = shard.catalog().counters().generations;
   if (winner.ids.size() != former.ids.size() || winner.starts.back().revision != former.starts.back().revision ||
-      !std::equal(former.ids.begin(), former.ids.end() - 1, winner.ids.begin()))
+      winner.starts.back().is_from_backup || !std::equal(former.ids.begin(), former.ids.end() - 1, winner.ids.begin()))
     return;
   shard.queues().divergent().for_each([&](const shard::HeldMessages& held) {
     const broker::QueueDefinition& queue = held.queue.definition;

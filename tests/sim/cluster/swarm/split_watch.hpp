@@ -41,6 +41,8 @@ class SplitWatch {
     broker::GenerationHistory generations;
     std::map<std::size_t, KnownQueue> queues;  // by their index in the History
     cluster::LogGeneration log;
+    Micros log_since = 0;
+    Micros commits_without_disc_since = kNotYet;  // it has a leader and a majority, but no disc node
     Micros served_at = kNotYet;       // when this process first confirmed a publish in a generation that it has begun
     std::set<std::size_t> divergent;  // the queues of which it holds divergent messages
     bool is_restored = false;         // the next process starts from a backup
@@ -48,6 +50,7 @@ class SplitWatch {
   struct ShardView {
     std::uint64_t incarnation = 0;
     broker::GenerationHistory generations;
+    std::map<QueueId, std::uint64_t> ready;  // messages of the durable queues that the shard owns
   };
 
   void observe_log(const Member& member, const shard::ShardEffects& effects);
@@ -55,6 +58,7 @@ class SplitWatch {
   void observe_shard(const Member& member, ShardIndex index);
   void note_replicas(const Member& member, std::size_t number, const broker::QueueDefinition& queue);
   void on_deleted(const Member& member, std::size_t number, const KnownQueue& queue);
+  void check_deleted_queues(const Member& member, const shard::Shard& shard, const ShardView& former);
   void check_discarded(const Member& member, ShardIndex index, const broker::GenerationHistory& former);
 
   SimContext& sim_;

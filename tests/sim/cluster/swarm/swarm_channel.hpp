@@ -23,6 +23,9 @@ struct Shared {
   std::map<std::string, long>& counts;
   Rng rng;
   std::function<void(const Member& server)> on_accepted = {};  // a client has got a confirm
+  // When both sides of the last split served alone.
+  Micros split_from = 0;
+  Micros split_until = 0;
 };
 
 class SwarmChannel {

@@ -34,14 +34,19 @@ Micros SwarmWork::cut_off(const Member& member, Micros duration) {
   return ends_at;
 }
 
+Micros SwarmWork::until_alone() const {
+  return world_.timeouts_.publish_ms * kMilli + 2 * world_.timeouts_.detection_delay() + kSecond;
+}
+
 void SwarmWork::split(const Member& member) {
   if (++long_faults_ > kLongFaultsMax) return;
   Rng& rng = shared_.rng;
-  const Micros until_alone = world_.timeouts_.publish_ms * kMilli + 2 * world_.timeouts_.detection_delay() + kSecond;
   const Micros duration = rng.one_in(4) ? kLongSplitMin + world_.random(kLongSplitMax - kLongSplitMin)
-                                        : until_alone + world_.random(kShortSplitMax);
+                                        : until_alone() + world_.random(kShortSplitMax);
   const Micros ends_at = cut_off(member, duration);
-  slow_from_ = world_.sim_.now + until_alone + kRecoveryTakes;
+  shared_.split_from = world_.sim_.now + until_alone();
+  shared_.split_until = ends_at;
+  slow_from_ = shared_.split_from + kRecoveryTakes;
   slow_until_ = ends_at - kRecoveryTakes;
   // Most other faults would end the split early, so only a few are injected.
   world_.quiet_until_ = ends_at;
@@ -54,6 +59,7 @@ void SwarmWork::split(const Member& member) {
 }
 
 bool SwarmWork::may_use(const Member& member) const {
+  if (world_.sim_.now < clients_return_at_) return false;
   return !side_with_clients_ || (member.index == side_with_clients_->cut_off) == side_with_clients_->is_that_node;
 }
 
@@ -68,11 +74,17 @@ void SwarmWork::reboot_some_hosts() {
 // The disc nodes stay away for long enough that ram nodes take over their queues, and find some of them unused.
 void SwarmWork::lose_disc_nodes() {
   if (++long_faults_ > kLongFaultsMax) return;
-  const Micros duration = world_.random_duration(2 * kNodeAwayMax);
+  const Micros duration = shared_.rng.one_in(2) ? world_.random_duration(2 * kNodeAwayMax)
+                                                : until_alone() + world_.random(2 * kNodeAwayMax);
   for (const auto& member : world_.members_)
     if (member->disc()) world_.crash(*member, world_.random_kind_of_crash(), duration);
   world_.faults_until_ = std::max(world_.faults_until_, world_.sim_.now + duration);
-  if (shared_.rng.one_in(2)) world_.quiet_until_ = world_.sim_.now + duration;
+  if (shared_.rng.one_in(2)) return;
+  world_.quiet_until_ = world_.sim_.now + duration;
+  if (shared_.rng.one_in(3)) return;
+  clients_return_at_ = world_.quiet_until_;
+  for (swarm::SwarmClient& client : clients_)
+    if (client.connected()) world_.disconnect(client);
 }
 
 // The node may have missed any changes, and the other nodes may be serving clients without it.
@@ -98,7 +110,9 @@ void SwarmWork::back_up_or_restore(Member& member) {
     if (!member.controller()->view().has_peers) return;
     world_.sim_.log("{} is backed up", member.identity.name);
     member.storage->disk().write_back();
-    backup_.emplace(Backup{member, member.identity.self, Disk(member.storage->disk())});
+    const cluster::Controller& controller = *member.controller();
+    backup_.emplace(Backup{member, member.identity.self, Disk(member.storage->disk()),
+                           controller.view().is_only_voter() ? controller.generation().id : 0});
     return;
   }
   Member& restored = backup_->member;
@@ -111,6 +125,8 @@ void SwarmWork::back_up_or_restore(Member& member) {
   world_.crash(restored, CrashKind::power, world_.random_duration(kNodeAwayMax));
   world_.restarts_.forget(restored);
   world_.checks_.on_state_lost(restored, {});
+  // Such a node commits again from its backup on, unless a peer still has the later entries.
+  world_.checks_.forget_generation(backup_->own_generation);
   restored.storage->disk().restore(backup_->disk);
   restored.identity.is_restored = true;
 }

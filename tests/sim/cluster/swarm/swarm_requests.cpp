@@ -87,6 +87,9 @@ void SwarmChannel::declare_passively(const Member& server) {
 }
 
 void SwarmChannel::delete_queue(const Member& server) {
+  // Any other deletion would explain why a message is missing, and so hide what the end of the split does with it.
+  const bool is_split = shared_.sim.now > shared_.split_from && shared_.sim.now + kSecond / 2 < shared_.split_until;
+  if (!is_split && shared_.features.prefers("deletions only during splits")) return;
   QueueHistory& queue = choose_queue(server);
   const bool if_unused = shared_.features.has("if-unused") && shared_.rng.one_in(2);
   request_.is_if_unused = if_unused;

@@ -27,9 +27,9 @@ constexpr std::uint64_t kFreeDiskBytes = std::uint64_t{1} << 40;
 
 }  // namespace
 
-SwarmWork::SwarmWork(World& world, std::uint64_t seed)
+SwarmWork::SwarmWork(World& world, std::uint64_t seed, swarm::Focus focus)
     : world_(world),
-      features_(world.sim_, seed),
+      features_(world.sim_, seed, focus),
       shared_{world.sim_, features_, history_, world.checks_.counts, Rng(~seed)},
       watch_(world.sim_, history_,
              [this](const SessionRef& session) {
@@ -60,6 +60,8 @@ void SwarmWork::start() {
                     amqp::print(declared.arguments));
     history_.queues.push_back(std::move(queue));
   }
+  // A node that has only just joined has no vote, and cannot continue alone.
+  if (features_.prefers("quiet start")) faults_from_ = world_.sim_.now + 3 * kSecond / 2;
   history_.exchanges.push_back({"amq.fanout", {"fanout"}});
   if (features_.has("first policy")) set_policy(*world_.members_.front());
   for (std::size_t number = 0, count = 2 + rng.below(3); number < count; ++number) {
@@ -108,6 +110,8 @@ const SwarmWork::Choice SwarmWork::kOperations[] = {
 };
 
 void SwarmWork::operate(Member& at) {
+  // An operator's changes would hide whether the use by clients is noticed.
+  if (features_.prefers("no operators")) return;
   const bool is_slow = world_.sim_.now > slow_from_ && world_.sim_.now < slow_until_;
   if (shared_.rng.one_in(is_slow ? 40 : 2) && may_use(at)) run_one_of(kOperations, at);
 }
@@ -115,7 +119,8 @@ void SwarmWork::operate(Member& at) {
 void SwarmWork::run_one_of(std::span<const Choice> choices, Member& member) {
   std::vector<const Choice*> used;
   for (const Choice& choice : choices)
-    if (features_.has(choice.name)) used.push_back(&choice);
+    if (choices.data() == kFaults ? features_.has_fault(choice.name) : features_.has(choice.name))
+      used.push_back(&choice);
   if (used.empty()) return;
   const Choice& choice = *swarm::pick(used, shared_.rng);
   ++shared_.counts[fmt::format("chosen: {}", choice.name)];
@@ -274,7 +279,7 @@ const SwarmWork::Choice SwarmWork::kFaults[] = {
 };
 
 void SwarmWork::inject_fault(Member& member) {
-  if (has_faults_ && !world_.faults_off_) run_one_of(kFaults, member);
+  if (has_faults_ && !world_.faults_off_ && world_.sim_.now >= faults_from_) run_one_of(kFaults, member);
 }
 
 // The owner of a queue with copies is away for longer than a failover and most timers of the queue take. It then
@@ -314,6 +319,7 @@ void SwarmWork::on_process_end(const Member& member) {
 }
 
 void SwarmWork::heal() {
+  clients_return_at_ = 0;
   side_with_clients_ = {};
   for (swarm::SwarmClient& client : clients_) client.stop();
   for (const auto& member : world_.members_) set_memory_alarm(*member, false);

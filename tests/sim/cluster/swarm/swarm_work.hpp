@@ -19,7 +19,7 @@ class World;
 
 class SwarmWork {
  public:
-  SwarmWork(World& world, std::uint64_t seed);
+  SwarmWork(World& world, std::uint64_t seed, swarm::Focus focus);
 
   // Adds the clients. Requires: the cluster has its first nodes.
   void start();
@@ -52,6 +52,7 @@ class SwarmWork {
     Member& member;
     NodeId node;
     Disk disk;
+    std::uint64_t own_generation = 0;  // in which the node was the only voter; zero: it needed others
   };
   static const Choice kOperations[];
   static const Choice kFaults[];
@@ -73,6 +74,8 @@ class SwarmWork {
 
   // ---- swarm_recovery.cpp ----
   Micros cut_off(const Member& member, Micros duration);
+  // How long the node of a pair needs at most to continue without its peer.
+  Micros until_alone() const;
   void split(const Member& member);
   // Whether clients and operators use this node at present.
   bool may_use(const Member& member) const;
@@ -97,8 +100,10 @@ class SwarmWork {
   std::deque<swarm::SwarmClient> clients_;  // in the order of World::connections_
   broker::RemovalCounts removed_by_ended_;  // processes
   bool has_faults_;
+  Micros faults_from_ = 0;
   int long_faults_ = 0;
   std::optional<Side> side_with_clients_;  // none: clients use all nodes
+  Micros clients_return_at_ = 0;           // until then, they use no node
   // Clients are slow in the middle of a long split.
   Micros slow_from_ = 0;
   Micros slow_until_ = 0;
