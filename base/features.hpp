@@ -90,6 +90,14 @@ inline constexpr Feature kWholeReplicas = {
 inline constexpr Feature kGuardedMoves = {
     "guarded_moves", 4, "move_messages and redrive fill a queue with a length limit up to that limit"};
 
+// Without it, a requeue that the broker causes counts towards the delivery limit of a quorum queue.
+inline constexpr Feature kUncountedRequeues = {
+    "uncounted_requeues", 4, "a connection that the broker closes does not use up the delivery limit of its messages"};
+
+// Without it, a deduplication key lasts until its expired message reaches the head of the queue.
+inline constexpr Feature kKeyDeadlines = {"key_deadlines", 4,
+                                          "a deduplication key without a window ends when its message expires"};
+
 // The command list_feature_flags shows these. The rows without a name in the code are always in use, because every peer
 // has them (kOldestPeerLevel).
 inline constexpr Feature kFeatures[] = {
@@ -108,8 +116,7 @@ inline constexpr Feature kFeatures[] = {
     kGradualRemovals,
     kDeduplication,
     kLateFailovers,
-    {"remote_holders", 3,
-     "a memory alarm can close a connection on another node that holds many unacknowledged messages"},
+    {"remote_holders", 3, "no effect; in version 0.6.0, a memory alarm could close a connection on another node"},
     {"conditional_deletions", 3,
      "a queue that was deleted as empty or unused is declared again for the messages of a split brain's losing side"},
     kSoleMemberWaits,
@@ -119,6 +126,8 @@ inline constexpr Feature kFeatures[] = {
     kUsedSideWins,
     kWholeReplicas,
     kGuardedMoves,
+    kUncountedRequeues,
+    kKeyDeadlines,
 };
 
 // Tells an operator why a node whose level is below the committed one cannot be a member, and what to do. `node`: a

@@ -82,10 +82,14 @@ inline constexpr std::int64_t kExpiryMsMax = 315'360'000'000;
 inline constexpr std::size_t kOutputHighWaterBytes = 256 << 10;
 
 // A session with more unsent output stops reading from its socket. Far above kOutputHighWaterBytes, because a client
-// may write a lot before it reads, and blocking it would deadlock both. Sum: the memory alarm, during which the
-// second limit applies, and the send timeout, which ends connections that do not read.
+// may write a lot before it reads, and blocking it would deadlock both. Sum: each vhost's share of the watermark; the
+// memory alarm, during which the second limit applies; and the send timeout, which ends connections that do not read.
 inline constexpr std::size_t kOutputBytesMax = 16 << 20;
 inline constexpr std::size_t kOutputInAlarmBytesMax = 4 * kOutputHighWaterBytes;
+
+// A connection with no more unacked deliveries never waits for its vhost's share (session/checks/held_memory.hpp). Sum:
+// the limits on connections.
+inline constexpr std::size_t kOrdinaryUnackedMax = 1024;
 
 // A consumer of a partitioned queue costs as much as one for each partition. A connection may have this many of those,
 // which take about 15 MB. Sum: the part of the watermark for channels and consumers.

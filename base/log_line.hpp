@@ -39,6 +39,8 @@ enum class LastingFault : std::uint8_t {
   import_failed,
   log_unwritable,
   split_brain,
+  alarm_raised,
+  closed_for_limit,
 };
 
 struct LogLine {

@@ -19,8 +19,9 @@ struct ClientError {
     unknown_user = 1,
     unknown_vhost = 2,
     node_running = 3,
-    unknown_name = 4,   // the catalog contains no such exchange or queue
-    owner_awaited = 5,  // the owner of a replicated queue is down, but the queue may serve again within the wait limit
+    unknown_name = 4,    // the catalog contains no such exchange or queue
+    owner_awaited = 5,   // the owner of a replicated queue is down, but the queue may serve again within the wait limit
+    not_everywhere = 6,  // a change that revokes access is committed, but a node that may be running lacks it
   };
 
   amqp::ReplyCode code;

@@ -23,6 +23,7 @@ cluster_sources = files(
   'controller/proposals/pending_removals.cpp',
   'controller/proposals/proposals.cpp',
   'controller/proposals/rejection_limiter.cpp',
+  'controller/proposals/revocations.cpp',
   'controller/raft_driver.cpp',
   'controller/raft_state.cpp',
   'controller/status/alarm_text.cpp',

@@ -24,6 +24,7 @@ manage_sources = files(
   'access/web_operations.cpp',
   'clients/client_metrics.cpp',
   'clients/client_operations.cpp',
+  'clients/client_rules.cpp',
   'clients/session_columns.cpp',
   'clients/session_rows.cpp',
   'core/admin_rules.cpp',

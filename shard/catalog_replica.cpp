@@ -309,6 +309,7 @@ CatalogActions CatalogReplica::set_peers(const broker::PeerStates& peers) {
     const broker::PeerState was = state_of(before, now.node);
     if (now.is_missing() && !was.is_missing()) actions.push_back(AwaitPeer{now.node});
     if (!now.may_be_awaited() && was.may_be_awaited()) actions.push_back(DropPeer{{now.node, false}, true});
+    if (now.seems_gone && !was.seems_gone) actions.push_back(ResolvePeer{{now.node, false}});
     ends_waits |= now.is_overdue && !was.is_overdue;
   }
   for (const broker::PeerState& was : before) {

@@ -26,6 +26,7 @@ shard_sources = files(
   'queues/queue_paging.cpp',
   'queues/queue_statistics.cpp',
   'routing/bulk_window.cpp',
+  'routing/ending_queues.cpp',
   'routing/forwarder.cpp',
   'routing/order_barriers.cpp',
   'routing/publish_windows.cpp',

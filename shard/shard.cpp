@@ -177,6 +177,8 @@ std::vector<WaitingBytes> Shard::waiting_bytes() const {
           {"resender", resender_.kept_bytes(), static_cast<std::size_t>(ceilings.resender_bytes())},
           {"order barriers", order_barriers_.held_bytes(), static_cast<std::size_t>(ceilings.barrier_bytes())},
           {"queue gate", queues_.gate().held_bytes(), static_cast<std::size_t>(ceilings.gate_bytes())},
+          {"provisional routes", sessions_.provisional_bytes(), 2 * ceilings.provisional_bytes},
+          {"ending queues", forwarder_.ending().kept_bytes(), ceilings.ending_bytes},
           {"catch-ups", queues_.catch_up_budget().used_bytes(), ceilings.catch_up_bytes},
           {"deferred batches", queues_.mirrors().deferred_bytes(), ceilings.deferred_bytes},
           {"dead-letter lines", dead.line_bytes(), ceilings.dead_lines_bytes},
@@ -240,10 +242,7 @@ void Shard::on(ResourceUsage& input) {
   control_->report_space(queues_.measure_sizes(), room_for_copies(input.disk_free_bytes, settings_));
   flow_.update_alarms();
   flow_.check_paused_publishers();
-  sessions_.relieve_memory({.used_bytes = input.memory_used_bytes,
-                            .watermark_bytes = settings_.memory_high_watermark_bytes,
-                            .is_paging = store_scheduler_.is_paging()},
-                           [this] { return queues_.count_unacked(); });
+  sessions_.relieve_memory({input.memory_used_bytes, settings_.memory_high_watermark_bytes});
 }
 
 void Shard::on(RunQuery& input) {
@@ -326,6 +325,7 @@ void Shard::collect_effects(ShardEffects& effects) {
   queues_.removals().end_step(now_.instant_ms, pending_.log);
   pending_.add_log(queues_.take_log());
   pending_.add_log(queues_.deletions().take_log());
+  for (const LogLine& line : pending_.log) queries_.timeline().add(line, now_);
   for (LogLine& line : std::exchange(pending_.log, {})) effects.log.push_back(std::move(line));
   effects.wake_at_ms = deadline();
 }

@@ -85,6 +85,7 @@ class Shard final : private CatalogFollower {
   const std::vector<NodeId>& stalled_nodes() const { return shard_sender_.windows().stalled(); }
   // The alarms of this node (a set of broker::session::Alarm), as far as this shard knows.
   std::uint8_t own_alarms() const { return flow_.alarms().own(); }
+  std::uint64_t alarms_raised() const { return flow_.alarms().raised(); }
   // The alarms that currently block publishers, raised by any node (a set of broker::session::Alarm).
   std::uint8_t blocking_alarms() const { return flow_.alarms().blocking(); }
 

@@ -41,6 +41,7 @@ void Shard::set_standing(const broker::Standing& standing) { follow(replica_.set
 
 void Shard::follow(const CatalogActions& actions) {
   for (const CatalogAction& action : actions) std::visit([this](const auto& any) { execute(any); }, action);
+  if (!actions.empty()) forwarder_.ending().release(pending_.queue_commands);
   if (!actions.empty() && flow_.has_sick_disks()) flow_.unblock_for_disks();
 }
 
@@ -51,6 +52,7 @@ void Shard::execute(const StartQueues&) {
 }
 
 void Shard::execute(const DropQueue& action) {
+  forwarder_.ending().on_deleted(action.queue);
   resender_.on_deleted(action.queue);
   flow_.check_paused_publishers();
   reconciler_.execute(action, now_, host_effects());
@@ -61,6 +63,7 @@ void Shard::execute(const AwaitPeer& action) {
   release_barriers();
   queues_.on_peer_absent(action.node, now_, host_effects());
   flow_.on_peer_absent(action.node);
+  sessions_.notify(broker::WaitsEnded{});
 }
 
 void Shard::execute(const DropPeer& action) {

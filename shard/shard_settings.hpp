@@ -63,6 +63,7 @@ struct ShardSettings {
   void follow_memory(std::uint64_t other_bytes, std::uint64_t free_bytes) {
     thresholds = divide_memory(ceilings, {memory_high_watermark_bytes, other_bytes, free_bytes, shards});
     session.vhost_channel_bytes_max = thresholds.vhost_channel_bytes;
+    session.provisional_bytes_max = thresholds.provisional_bytes;
   }
 };
 

@@ -78,7 +78,7 @@ Conditions conditions_of(const cluster::Controller& controller, bool is_serving,
           timeouts.down_after_ms + 2 * timeouts.heartbeat_ms + Supervisor::kConditionsEach_ms + kMargin_ms};
   view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
     if (node.id == view.identity.self) return;
-    if (node.may_return) conditions.absent.push_back(node.id);
+    if (node.may_return && !view.outages.seems_gone(node)) conditions.absent.push_back(node.id);
     if (node.id == view.partner() && !view.raft.leader && view.outages.is_stopped(node.id))
       conditions.stopped_peer = node.id;
   });

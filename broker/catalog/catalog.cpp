@@ -28,7 +28,7 @@ bool Catalog::is_awaited(const QueueDefinition& queue) const {
 
 void Catalog::set_standing(const Standing& standing) {
   // A new situation means that a node has come or gone, so a cached route may lead to a queue that is about to end.
-  if (standing.current_until < standing_.current_until || standing.reported != standing_.reported) invalidate_caches();
+  if (standing.reported != standing_.reported) invalidate_caches();
   standing_ = standing;
 }
 

@@ -22,14 +22,13 @@ class Catalog : public ReplicatedCatalog {
   // Whether clients may use the node: it is reachable, or may be so again, and they wait for it. A batch for such a
   // node is late, but not lost (decision 33).
   bool node_available(NodeId id) const;
-  // Whether the queue is about to be deleted with the process of its owner, unless that turns out to run.
+  // Whether the queue will be deleted with the process of its owner, unless that turns out to run.
   bool is_ending(const QueueDefinition& queue) const { return !queue.durable && peer(queue.owner).is_ending; }
   // Whether clients wait for this queue even if its owner is not available: the queue is replicated, so it will serve
   // again when the owner or a majority returns, and the owner is not overdue.
   bool is_awaited(const QueueDefinition& queue) const;
 
-  // What this node may do at present. Invalidates cached routes if the definitions stop being current earlier than
-  // announced.
+  // What this node may do at present. Invalidates cached routes if its situation changes.
   void set_standing(const Standing& standing);
   const Standing& standing() const { return standing_; }
 

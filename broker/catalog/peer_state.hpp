@@ -26,8 +26,9 @@ struct PeerState {
   NodeId node;
   Committed committed = Committed::running;
   Observed observed = Observed::responsive;
-  bool is_ending = false;   // its process has just seemed to end, so its transient queues are about to be deleted
+  bool is_ending = false;   // its process seems to have ended, so its transient queues will probably be deleted
   bool is_overdue = false;  // it has been absent for the wait limit, so clients stop waiting for its replicated queues
+  bool seems_gone = false;  // it is down, and its port has refused connections for a while; implies `is_ending`
 
   friend bool operator==(const PeerState&, const PeerState&) = default;
 

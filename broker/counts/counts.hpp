@@ -59,6 +59,7 @@ struct SocketCounts {
 struct ChurnCounts {
   std::uint64_t connection_created = 0;
   std::uint64_t connection_closed = 0;
+  std::uint64_t closed_for_limit = 0;  // connections
   std::uint64_t channel_created = 0;
   std::uint64_t channel_closed = 0;
   std::uint64_t queue_declared = 0;  // successful declarations, of existing queues too

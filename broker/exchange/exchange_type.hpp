@@ -115,6 +115,9 @@ class ExchangeType {
   // Number of messages that the exchange stores for later bindings; 0 for most types.
   std::uint64_t history_size() const { return history_size_; }
 
+  // Whether a message follows only one of several suitable bindings, chosen by a hash or at random.
+  virtual bool chooses_one() const { return false; }
+
   // The binding keeps its address until it is removed. Bindings come in the order of their numbers. The type may use
   // type_links and type_data.
   virtual void add(Binding& binding) = 0;

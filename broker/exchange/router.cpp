@@ -52,7 +52,7 @@ std::optional<std::span<const QueueRef>> Router::find_queues(const Exchange& exc
     const QueueDefinition* queue = catalog_.find_queue(exchange.definition.vhost, routing_key);
     return queue == nullptr ? std::span<const QueueRef>() : std::span(&queue->ref, 1);
   }
-  if (one_key)
+  if (one_key && extras.choices == nullptr)
     if (const auto cached = find_cached(exchange, routing_key)) return *cached;
   begin_walk(exchange, routing_key, extras);
   if (!continue_walk(rng, work)) return {};
@@ -72,6 +72,7 @@ void Router::begin_walk(const Exchange& start, std::string_view routing_key, con
   walk_.keys.assign(1, routing_key);
   walk_.keys.insert(walk_.keys.end(), extras.more_keys.begin(), extras.more_keys.end());
   walk_.properties = extras.properties;
+  walk_.choices = extras.choices;
   walk_.start = start.definition.id;
   walk_.routes_version = catalog_.routes_version();
   walk_.catalog_instance = walk_.routes_version.instance;
@@ -101,7 +102,8 @@ std::span<const QueueRef> Router::finish_walk() {
   sort_queues();
   const std::string_view key = walk_.keys.front();
   const bool current = walk_.routes_version == catalog_.routes_version();
-  is_cacheable_ = walk_.keys.size() == 1 && walk_.dependence != RouteDependence::message && current;
+  is_cacheable_ =
+      walk_.keys.size() == 1 && walk_.dependence != RouteDependence::message && current && walk_.choices == nullptr;
   if (!is_cacheable_) return walk_.queues;
   cache_.set_version(walk_.routes_version);
   if (walk_.dependence == RouteDependence::none) {
@@ -140,6 +142,8 @@ std::optional<std::span<const QueueRef>> Router::resume(RouteWalk& walk, Rng& rn
 
 bool Router::visit_exchange(const Exchange& exchange, const RoutingInput& input, WorkBudget& work) {
   constexpr std::uint64_t kWorkPerMatch = 2;
+  const bool notes_choice = walk_.choices != nullptr && !exchange.is_default() && exchange.type->chooses_one();
+  if (notes_choice && std::ranges::count(*walk_.choices, exchange.definition.id) != 0) return true;
   const std::size_t queues_before = walk_.queues.size();
   walk_.matched_exchanges.clear();
   bool done = true;
@@ -159,6 +163,7 @@ bool Router::visit_exchange(const Exchange& exchange, const RoutingInput& input,
   for (const Exchange* next : walk_.matched_exchanges) add_exchange(*next);
   walk_.any_matched |= matches != 0;
   if (!done) return false;
+  if (notes_choice && walk_.any_matched) walk_.choices->push_back(exchange.definition.id);
   const std::string* name = std::exchange(walk_.any_matched, false) ? nullptr : catalog_.alternate_of(exchange);
   if (name == nullptr) return true;
   if (const Exchange* alternate = catalog_.find_exchange(exchange.definition.vhost, *name)) add_exchange(*alternate);

@@ -26,14 +26,18 @@ namespace warren::broker {
 struct RoutingExtras {
   std::span<const std::string_view> more_keys = {};  // from the headers CC and BCC, in this order
   const amqp::PropertiesView* properties = nullptr;  // null: the message has none
+  // For a message that may be routed again: the exchanges that have chosen one binding for it. The router skips these,
+  // and adds the others that choose. Null: the message is routed once.
+  std::vector<ExchangeId>* choices = nullptr;
 };
 
 // A search for a route through several exchanges. Between two steps it keeps only their ids, because exchanges may be
 // deleted.
 struct RouteWalk {
-  // Requires: the keys' text and the properties outlive the walk.
+  // Requires: the keys' text, the properties and the choices outlive the walk.
   std::vector<std::string_view> keys;
   const amqp::PropertiesView* properties = nullptr;
+  std::vector<ExchangeId>* choices = nullptr;
 
   ExchangeId start;
   CatalogVersion routes_version;       // version of the catalog's routes at the start

@@ -101,6 +101,7 @@ struct QueueEffects {
   QueuePhase phase = QueuePhase::serving;
   // How long the queue waits for an unresponsive node.
   Instant wait_limit_ms = timeouts::kDefaultWaitLimit_ms;
+  FeatureLevel feature_level = kFeatureLevel;  // that the catalog has committed
   // Set by a queue that has dead letters to send as soon as the shard has room for them.
   bool has_blocked_dead_letters = false;
   // Set by end_batch() to the memory that the queue's waiting dead messages use even if they are paged out.

@@ -42,9 +42,9 @@ bool Session::waits_for_cluster() const {
   return waits;
 }
 
-bool Session::has_unacked_deliveries() const {
+bool Session::has_unplaced() const {
   bool has_any = false;
-  for_each_channel([&](const Channel& channel) { has_any |= !channel.unacked.empty(); });
+  for_each_channel([&](const Channel& channel) { has_any |= channel.unplaced != 0; });
   return has_any;
 }
 
@@ -93,6 +93,7 @@ void Session::fail_connection(amqp::ReplyCode code, std::string_view text, amqp:
                                          .class_id = method.class_id,
                                          .method_id = method.method_id});
   log_connection_error(session_, {code, std::string(text), method}, context);
+  session_.is_over_limit = false;
   state_ = State::close_sent;
   throttle_.on_close_sent();
   renew_close_deadline(context.now);
@@ -154,8 +155,9 @@ void Session::send_close_ok(SessionContext& context) {
 // been enqueued long ago, so the waits end first, and the connection closes when those publishes are processed.
 void Session::force_close(std::string_view reason, SessionContext& context, amqp::ReplyCode code) {
   if (forced_close_ != nullptr) return;
+  session_.is_closed_by_broker = true;
+  session_.is_over_limit = running() && code == amqp::ReplyCode::resource_error;
   if (!(running() || is_finishing_methods()) || !waits_for_cluster()) return close_now(reason, context, code);
-  session_.may_wait_for_cluster = false;
   forced_close_ =
       std::make_unique<ForcedClose>(ForcedClose{std::string(reason), code, running() && throttle_.is_paused()});
   if (forced_close_->reads_backlog) timers_.set_deadline(context.now.instant_ms + kReadBacklog_ms);

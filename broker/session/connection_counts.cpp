@@ -38,17 +38,17 @@ std::size_t ConnectionCounts::local_channel_bytes(VhostId vhost) const {
   return found == channel_bytes_.end() ? 0 : found->second;
 }
 
-void ConnectionCounts::change_stream_bytes(VhostId vhost, std::size_t before, std::size_t now) {
+void ConnectionCounts::change_holding(VhostId vhost, Held kind, std::size_t before, std::size_t now) {
   if (before == now) return;
-  StreamRecords& records = stream_records_[vhost];
-  records.bytes = records.bytes - before + now;
-  if (before == 0) ++records.connections;
-  if (now == 0 && --records.connections == 0) stream_records_.erase(vhost);
+  Holding& holding = holdings_[{vhost, kind}];
+  holding.bytes = holding.bytes - before + now;
+  if (before == 0) ++holding.connections;
+  if (now == 0 && --holding.connections == 0) holdings_.erase({vhost, kind});
 }
 
-ConnectionCounts::StreamRecords ConnectionCounts::local_stream_records(VhostId vhost) const {
-  const auto found = stream_records_.find(vhost);
-  return found == stream_records_.end() ? StreamRecords{} : found->second;
+ConnectionCounts::Holding ConnectionCounts::local_holding(VhostId vhost, Held kind) const {
+  const auto found = holdings_.find({vhost, kind});
+  return found == holdings_.end() ? Holding{} : found->second;
 }
 
 void ConnectionCounts::forget_if_idle(std::string_view user) {

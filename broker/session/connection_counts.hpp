@@ -42,10 +42,12 @@ class ConnectionCounts {
     std::uint32_t channels = 0;
   };
 
-  // The records of unacked stream deliveries (SessionState::stream_unacked_bytes) of a vhost's connections.
-  struct StreamRecords {
+  // Memory that clients can make the node hold without publishing, so that no alarm stops its growth.
+  enum class Held : std::uint8_t { unacked, output };
+  // What the connections of one vhost hold of one kind.
+  struct Holding {
     std::size_t bytes = 0;
-    std::size_t connections = 0;  // that have any
+    std::size_t connections = 0;  // that hold any
   };
 
   // A connection to a vhost was opened. The user is empty for an operator.
@@ -56,8 +58,8 @@ class ConnectionCounts {
   void change_channels(std::string_view user, std::size_t before, std::size_t now);
   // Replaces the memory of the channels and consumers of one connection.
   void change_channel_bytes(VhostId vhost, std::size_t before, std::size_t now);
-  // Likewise for the records of its unacked stream deliveries.
-  void change_stream_bytes(VhostId vhost, std::size_t before, std::size_t now);
+  // Likewise for the other memory that it holds.
+  void change_holding(VhostId vhost, Held kind, std::size_t before, std::size_t now);
   void set_remote(const ClientTotals& counts);
 
   // The shard's own. The maps have only the vhosts and users that have clients here.
@@ -66,7 +68,7 @@ class ConnectionCounts {
   Total local_user(std::string_view user) const { return of(local_.users, user); }
   Total local_node() const { return local_.node; }
   std::size_t local_channel_bytes(VhostId vhost) const;
-  StreamRecords local_stream_records(VhostId vhost) const;
+  Holding local_holding(VhostId vhost, Held kind) const;
   // On all nodes; node(): on all shards of this node.
   Total vhost(VhostId vhost) const { return sum(of(local_.vhosts, vhost), of(remote_.vhosts, vhost)); }
   Total user(std::string_view user) const { return sum(local_user(user), of(remote_.users, user)); }
@@ -93,8 +95,8 @@ class ConnectionCounts {
 
   Counts local_;
   Counts remote_;
-  std::map<VhostId, std::size_t> channel_bytes_;     // of this shard; none is zero
-  std::map<VhostId, StreamRecords> stream_records_;  // likewise
+  std::map<VhostId, std::size_t> channel_bytes_;          // of this shard; none is zero
+  std::map<std::pair<VhostId, Held>, Holding> holdings_;  // likewise
   bool changed_ = false;
 };
 

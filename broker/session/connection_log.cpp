@@ -34,6 +34,11 @@ void add(const SessionState& session, LogLevel level, LogCategory category, std:
   LogLine line(std::move(text), level, category);
   line.pid = pid_of(session);
   line.connection = session.client.name;
+  // The first error of a connection that has exceeded a limit is the one that closes it.
+  if (session.is_over_limit && category == LogCategory::connection && level == LogLevel::error) {
+    line.fault = LastingFault::closed_for_limit;
+    ++context.counts.churn().closed_for_limit;
+  }
   context.log.push_back(std::move(line));
 }
 

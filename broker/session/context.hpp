@@ -24,6 +24,7 @@
 #include "broker/session/client_counts.hpp"
 #include "broker/session/connection_counts.hpp"
 #include "broker/session/ended_consumers.hpp"
+#include "broker/session/provisional_routes.hpp"
 #include "broker/session/session_messages.hpp"
 #include "broker/session/unfinished_commit.hpp"
 
@@ -55,8 +56,10 @@ struct SessionSettings {
   // Limits of the whole node; none: no limit.
   std::optional<std::uint32_t> connection_max = {};
   std::optional<std::uint32_t> channel_max_per_node = {};
-  // The memory of the channels and consumers of one vhost on this shard. It follows from the memory watermark.
+  // The memory of the channels and consumers of one vhost on this shard, and likewise of its unacked deliveries and its
+  // unsent output. It follows from the memory watermark.
   std::uint64_t vhost_channel_bytes_max = UINT64_MAX;
+  std::uint64_t provisional_bytes_max = UINT64_MAX;  // see ProvisionalRoutes; follows from the watermark too
   std::vector<std::string> auth_mechanisms = {"PLAIN", "AMQPLAIN"};
   std::string queue_master_locator = "client-local";  // a locator of checks/placement
   QueueDefaults queue_defaults = {};
@@ -110,6 +113,7 @@ struct SessionContext {
   WorkBudget work = {};                            // of this step; when it is spent, sessions with more work take turns
   Ring<UnfinishedCommit> unfinished_commits = {};  // the shard continues them in later steps
   Ring<EndedConsumers> ended_consumers = {};       // the shard frees them in later steps
+  ProvisionalRoutes provisional = {};              // the shard routes them again
   std::vector<SessionRequest> backend_requests = {};
   std::vector<ClientEvent> events = {};
   ClientCounts counts = {};                                   // of all sessions of the shard

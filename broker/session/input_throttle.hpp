@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "amqp/wire/frame.hpp"
+#include "broker/session/checks/held_memory.hpp"
 #include "broker/session/session_state.hpp"
 
 namespace warren::broker::session {
@@ -33,8 +34,7 @@ class InputThrottle {
   // Whether the next frame must wait, whatever it is. A connection that is closing waits only for its output, so that
   // it receives the end of the close.
   bool must_pause(ConnectionState state, const SessionState& session, const SessionContext& context) const {
-    const bool is_memory_short = (context.alarms & kMemoryAlarm) != 0;
-    if (session.pending_output_bytes() > (is_memory_short ? limits::kOutputInAlarmBytesMax : limits::kOutputBytesMax))
+    if (has_long_output(session) && is_at_output_limit(session, context)) [[unlikely]]
       return true;
     if (state != ConnectionState::running) return false;
     if ((is_window_full_ && !has_hung_up_) || holds_bodies_ || session.wanted_shard) return true;
@@ -89,6 +89,11 @@ class InputThrottle {
   void on_close_sent() { is_blocked_ = holds_publish_ = holds_bodies_ = is_window_full_ = is_wait_reported_ = false; }
 
  private:
+  static bool is_at_output_limit(const SessionState& session, const SessionContext& context) {
+    const bool is_memory_short = (context.alarms & kMemoryAlarm) != 0;
+    const std::size_t own_max = is_memory_short ? limits::kOutputInAlarmBytesMax : limits::kOutputBytesMax;
+    return session.pending_output_bytes() > own_max || exceeds_output_share(session, context);
+  }
   // The alarms that block the publishes of this connection.
   static std::uint8_t alarms_of(const SessionState& session, const SessionContext& context) {
     return context.alarms | (session.waits_for_disk ? kDiskAlarm : kNoAlarm);

@@ -1,6 +1,4 @@
 // The memory that a session holds, and what it can give up during a memory alarm.
-#include <fmt/core.h>
-
 #include "broker/session/session.hpp"
 
 namespace warren::broker::session {
@@ -15,18 +13,9 @@ std::uint64_t held_bytes_of(const Channel& channel) {
 }  // namespace
 
 std::uint64_t Session::held_bytes() const {
-  std::uint64_t bytes = transaction_bytes();
+  std::uint64_t bytes = incomplete_bytes() + transaction_bytes() + session_.pending_output_bytes();
   for_each_channel([&](const Channel& channel) { bytes += held_bytes_of(channel); });
   return bytes;
-}
-
-void Session::close_memory_holder(std::uint64_t bytes, SessionContext& context) {
-  if (!running() || session_.client.internal) return;
-  force_close(
-      fmt::format("this connection holds {} MiB, which keep the memory alarm in effect; acknowledge deliveries, "
-                  "lower the prefetch count or use fewer channels",
-                  bytes >> 20),
-      context, amqp::ReplyCode::resource_error);
 }
 
 void Session::release_idle_buffers() {

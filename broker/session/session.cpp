@@ -79,13 +79,15 @@ bool must_retry_after(MethodContext& ctx, const PartitionsUpdated&) {
   return false;
 }
 
-bool must_retry_after(MethodContext&, const WaitsEnded&) { return false; }
+bool must_retry_after(MethodContext& ctx, const WaitsEnded&) {
+  return ctx.channel.probe == OwnerProbe::sent &&
+         !ctx.step.catalog.node_reachable(ctx.channel.pending_request.owner_node);
+}
 
 // Runs the method that has waited for ChannelWait::cluster again. A held publish is the first deferred method.
 MethodError retry_after_wait(MethodContext& ctx) {
-  if (ctx.channel.method_id != amqp::BasicPublish::id) return retry_method(ctx);
-  if (ctx.channel.routed_publish != nullptr) resume_routed_publish(ctx);
-  return {};
+  const amqp::MethodId method = ctx.channel.method_id;
+  return method == amqp::BasicPublish::id || method == amqp::ChannelClose::id ? MethodError() : retry_method(ctx);
 }
 
 void count_bytes(SessionState& session, const SocketCounts& more, SessionContext& context) {
@@ -256,6 +258,7 @@ void Session::end_step(SessionContext& context) {
       finish_method(channel, failure, context);
     else if (!send_window_updates(ctx) || !channel.cancelled_tags.empty())
       ctx.mark_unflushed();
+    wants_turn_ |= channel.awaiting == ChannelWait::commit_rest;
     if (committing && channel.awaiting == ChannelWait::none) run_deferred(number, context);
   }
   context.flushing_channels.clear();
@@ -263,6 +266,7 @@ void Session::end_step(SessionContext& context) {
   if (state_ == State::finishing_methods && lifecycle(context).close_consuming()) begin_close(context);
   channels_.free_removed();
   count_channels(session_, channels_.size(), context);
+  count_held_memory(session_, context);
 }
 
 void Session::on_peer_change(const PeerChange& change, SessionContext& context) {
@@ -275,12 +279,18 @@ void Session::on_peer_change(const PeerChange& change, SessionContext& context) 
     if (std::visit([&ctx](const auto& any) { return must_retry_after(ctx, any); }, change)) {
       channel->awaiting = ChannelWait::none;
       resume_channel(*channel, retry_request(ctx, lost == nullptr ? NodeLoss{} : *lost), context);
-    } else if (channel->awaiting == ChannelWait::cluster) {
-      if (is_finishing_methods()) renew_close_deadline(context.now);
-      channel->awaiting = ChannelWait::none;
-      resume_channel(*channel, retry_after_wait(ctx), context);
+    } else {
+      end_cluster_wait(*channel, context);
     }
   }
+}
+
+void Session::end_cluster_wait(Channel& channel, SessionContext& context) {
+  if (channel.awaiting != ChannelWait::cluster) return;
+  if (is_finishing_methods()) renew_close_deadline(context.now);
+  channel.awaiting = ChannelWait::none;
+  MethodContext ctx{session_, channel, context};
+  resume_channel(channel, retry_after_wait(ctx), context);
 }
 
 // ---- messages ----
@@ -313,6 +323,15 @@ void Session::deliver(QueueEvent& event, SessionContext& context) {
   }
 }
 
+bool Session::deliver(const Rerouted& rerouted, SessionContext& context) {
+  Channel* channel = channels_.find_open(rerouted.route.channel);
+  if (channel == nullptr) return false;
+  MethodContext ctx{session_, *channel, context};
+  on_rerouted(ctx, rerouted);
+  if (rerouted.was_unplaced && channel->unplaced == 0) end_cluster_wait(*channel, context);
+  return true;
+}
+
 void Session::deliver(SessionMessage& message, SessionContext& context) {
   if (const auto* check = std::get_if<ReplyConsumerCheck>(&message.content)) {
     Channel* channel = channels_.find_open(check->channel);
@@ -321,8 +340,7 @@ void Session::deliver(SessionMessage& message, SessionContext& context) {
     context.session_messages.push_back({check->requester, ReplyConsumerStatus{check->requesting_channel, alive}});
     return;
   }
-  if (const auto* notice = std::get_if<MemoryHolderNotice>(&message.content))
-    return close_memory_holder(notice->bytes, context);
+  if (std::holds_alternative<MemoryHolderNotice>(message.content)) return;
   if (auto* reply = std::get_if<DirectReply>(&message.content)) {
     if (Channel* channel = channels_.find_open(reply->channel)) {
       MethodContext ctx{session_, *channel, context};
@@ -343,6 +361,8 @@ void Session::deliver(SessionMessage& message, SessionContext& context) {
   const auto& status = std::get<ReplyConsumerStatus>(message.content);
   Channel* channel = channels_.find_open(status.channel);
   if (channel == nullptr || channel->awaiting != ChannelWait::queue_reply) return;
+  // The answer to a probe may come after its method has ended.
+  if (channel->probe != OwnerProbe::sent && channel->pending_request.queue.id) return;
   channel->awaiting = ChannelWait::none;
   MethodContext ctx{session_, *channel, context};
   resume_channel(*channel, on_reply_consumer_status(ctx, status), context);
@@ -354,7 +374,7 @@ void Session::tick(SessionContext& context) {
   using Expired = SessionTimers::Expired;
   const Instant now = context.now.instant_ms;
   // The wait limit ends a wait for the cluster, and that time must not count against the client.
-  if (is_finishing_methods() && waits_for_cluster()) renew_close_deadline(context.now);
+  if (is_finishing_methods() && (waits_for_cluster() || has_unplaced())) renew_close_deadline(context.now);
   const Expired expired = timers_.check(now, throttle_.is_paused());
   if (expired == Expired::deadline && running() && forced_close_ != nullptr) {
     forced_close_->reads_backlog = false;
@@ -362,7 +382,9 @@ void Session::tick(SessionContext& context) {
   }
   // Heartbeats of the client do not count as reading: output that it does not read takes memory here.
   if (expired != Expired::none) {
+    session_.is_over_limit |= expired == Expired::unread_output && running() && !wants_abort_;
     log_timeout(session_, state_, expired, context);
+    session_.is_over_limit = false;
     abort();
   }
   if (timers_.take_login_due(now) && state_ == State::handshake && !wants_close_)

@@ -55,6 +55,8 @@ class Session {
   // return to their queue.
   void deliver(QueueEvent& event, SessionContext& context);
   void deliver(SessionMessage& message, SessionContext& context);
+  // Returns false if the channel of the publish has ended.
+  bool deliver(const Rerouted& rerouted, SessionContext& context);
   void on_peer_change(const PeerChange& change, SessionContext& context);
   // A reply to one of its SessionRequests.
   void on_backend_reply(access::RequestId id, const access::BackendReply& reply, SessionContext& context);
@@ -83,6 +85,8 @@ class Session {
   void abort() { wants_close_ = wants_abort_ = true; }
   // The session is on this shard from now on. It continues its input at the end of the step.
   void on_moved(ShardIndex shard, SessionContext& context) { enter_shard(shard, session_, context); }
+  // The session leaves the shard that has these counts.
+  void uncount(ConnectionCounts& counts) { uncount_held_memory(session_, counts); }
   // Sends confirms and window updates. Call after each batch of inputs.
   void end_step(SessionContext& context);
 
@@ -119,15 +123,12 @@ class Session {
         [&bytes](const Channel& channel) { bytes += channel.transaction ? channel.transaction->open_bytes : 0; });
     return bytes;
   }
-  // An estimate of the memory that closing this connection would free without losing a message. Input and output do not
-  // count, because they may be the only copy of a publish or of a no-ack delivery. Visits all channels.
+  // An estimate of the memory that closing this connection would free. Visits all channels.
   std::uint64_t held_bytes() const;
-  // Closes the connection because the `bytes` that it holds, on this node or another one, keep an alarm in effect.
-  void close_memory_holder(std::uint64_t bytes, SessionContext& context);
   // Whether other clients may be waiting for this one: it has unacked deliveries, consumers or exclusive queues. Visits
   // all channels.
   bool holds_resources() const;
-  bool has_unacked_deliveries() const;
+  bool has_unacked_deliveries() const { return session_.unacked != 0; }
   // An alarm blocks the publishes of this connection.
   bool blocked() const { return throttle_.is_blocked(); }
   // Requires: blocked().
@@ -154,6 +155,9 @@ class Session {
   void run_guarded(SessionContext& context, Work&& work) {
     guard_exceptions(work, [&](std::string_view description) { abort_after_exception(description, context); });
   }
+
+  // Runs the channel's method again if it is in ChannelWait::cluster.
+  void end_cluster_wait(Channel& channel, SessionContext& context);
 
   void process(std::string_view bytes, SessionContext& context);
   void process_frames(std::string_view bytes, SessionContext& context);
@@ -191,6 +195,8 @@ class Session {
   void close_now(std::string_view reason, SessionContext& context, amqp::ReplyCode code);
   // Whether a channel is in ChannelWait::cluster.
   bool waits_for_cluster() const;
+  // See Channel::unplaced.
+  bool has_unplaced() const;
   void renew_close_deadline(const Now& now);
   void begin_close(SessionContext& context);
   void close_unless_cleanup_is_near(SessionContext& context);

@@ -63,7 +63,7 @@ struct ReplyConsumerStatus {
   bool alive = false;
 };
 
-// Closes a connection whose unacked messages keep the memory alarm of the sending node in effect.
+// Only nodes of version 0.6.0 send this, to close a connection during their memory alarm. It is ignored.
 struct MemoryHolderNotice {
   std::uint64_t bytes = 0;  // that the connection holds on that node
 };
@@ -108,7 +108,7 @@ struct OwnersMoved {
 };
 // Queues may have more partitions, or fewer in use.
 struct PartitionsUpdated {};
-// The wait for a replicated queue, for current definitions or for a majority may be over.
+// The wait for a replicated queue, for current definitions, for a majority or for a probe may be over.
 struct WaitsEnded {};
 
 using PeerChange = std::variant<NodeLoss, NodeResolved, NodeStalled, ForwardedPublishesLost, RouteAbandoned,

@@ -132,11 +132,13 @@ struct SessionState {
   std::shared_ptr<std::size_t> partition_subscriptions;
   std::uint32_t counted_channels = 0;     // as last reported by count_channels()
   std::size_t counted_channel_bytes = 0;  // likewise; includes their consumers
-  std::size_t counted_stream_bytes = 0;   // likewise, of stream_unacked_bytes
+  std::size_t counted_unacked_bytes = 0;  // as last reported by count_held_memory()
+  std::size_t counted_output_bytes = 0;   // likewise
   std::size_t consumer_bytes = 0;         // the sum of Channel::consumer_bytes
-  std::size_t stream_unacked_bytes = 0;   // the sum of Channel::stream_unacked_bytes
+  std::size_t unacked = 0;                // deliveries of all channels
+  bool is_over_limit = false;             // the error that is about to close the connection is due to a limit
   bool has_lost_socket = false;           // see Session::outlast_socket(); it must take no further messages
-  bool may_wait_for_cluster = true;       // false once the broker is closing the connection; see Session::force_close()
+  bool is_closed_by_broker = false;       // see Session::force_close(); no method waits for the cluster any more
   bool waits_for_disk = false;            // see Session::wait_for_disk()
   std::size_t deferred_bytes = 0;         // size of the deferred methods of all channels
   std::vector<ChannelNumber>

@@ -28,6 +28,7 @@ void continue_commit(UnfinishedCommit& commit, SessionContext& context) {
                                                        .needs_wal = true}});
     for (const ExchangeId exchange : publish.history_exchanges)
       context.history.push_back({exchange, publish.message, commit.publisher});
+    if (publish.provisional) context.provisional.add(std::move(*publish.provisional));
   }
 }
 

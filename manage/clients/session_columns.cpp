@@ -282,6 +282,17 @@ std::optional<std::uint64_t> consumer_next_offset(const ConsumerListing& listing
   return cursor->next_offset;
 }
 
+// Null unless the broker itself keeps messages from the consumer.
+std::optional<std::string> consumer_idle_reason(const ConsumerListing& listing) {
+  const broker::session::Channel& channel = listing.channel;
+  bool is_at_limit = listing.consumer.is_at_limit;
+  if (listing.consumer.first)
+    for (const broker::ConsumerId id : channel.partitions->consumers.at(listing.consumer.first).subscriptions)
+      is_at_limit |= channel.consumers.find(id)->is_at_limit;
+  if (!is_at_limit) return std::nullopt;
+  return "its connection has too many unacknowledged messages";
+}
+
 // The name that the client has given to its connection; null if there is none.
 JsonValue consumer_connection_name(const ConsumerListing& listing) {
   const std::string& name = listing.session.session_state().provided_name;
@@ -314,6 +325,7 @@ constexpr Column<ConsumerListing> kConsumerColumns[] = {
      }},
     {"arguments", consumer_arguments},
     {unless_null("next_offset"), consumer_next_offset},
+    {unless_null("idle_reason"), consumer_idle_reason},
     {{"vhost", "queue.vhost"}, vhost<ConsumerListing>},
     {{"channel_name", "channel_details.name"}, channel_name<ConsumerListing>},
     {{"channel_number", "channel_details.number"},

@@ -55,6 +55,7 @@ AdminError admin_error(const broker::ClientError& error) {
     case unknown_user: return {error.text, kNoUser, "no_such_user", {}};
     case unknown_vhost: return {error.text, kDataError, "no_such_vhost", {}};
     case node_running: return {error.text, kUnavailable, "still_running", {}};
+    case not_everywhere: return {error.text, kTemporary, "not_applied_everywhere", {}};
     case unknown_name:
     case owner_awaited:
     case other: break;

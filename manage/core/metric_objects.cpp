@@ -13,7 +13,7 @@ constexpr std::uint64_t broker::ChurnCounts::*kChurn[] = {
     &broker::ChurnCounts::channel_created,    &broker::ChurnCounts::channel_closed,
     &broker::ChurnCounts::queue_declared,     &broker::ChurnCounts::queue_created,
     &broker::ChurnCounts::queue_deleted,      &broker::ChurnCounts::logins_accepted,
-    &broker::ChurnCounts::logins_refused};
+    &broker::ChurnCounts::logins_refused,     &broker::ChurnCounts::closed_for_limit};
 
 constexpr std::uint64_t broker::QueueHostCounts::*kQueues[] = {
     &broker::QueueHostCounts::dead_confirmed, &broker::QueueHostCounts::disk_reads,

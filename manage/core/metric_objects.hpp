@@ -67,7 +67,8 @@ struct NodeStats {
   std::size_t queues_without_node = 0;  // whose owner is no member
   std::size_t suspended_queues = 0;     // by --suspend-queue
   std::optional<RegistryStats> service_registry = {};  // none: it is off
-  bool has_stale_definitions = false;                  // the node holds unroutable messages
+  bool has_stale_definitions = false;                  // the node withholds confirms
+  std::uint64_t alarms_raised = 0;
 };
 // Messages to clients, by the type of their queue.
 struct QueueTypeStats {

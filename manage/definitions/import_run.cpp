@@ -43,7 +43,9 @@ std::vector<broker::Command> ImportRun::take(const broker::Catalog& catalog) {
 void ImportRun::on_reply(const std::optional<broker::ClientError>& error) {
   --pending_;
   if (!proposed_owners_.empty()) proposed_owners_.erase(proposed_owners_.begin());
-  if (error) fail(error->text);
+  if (!error) return;
+  if (error->cause != broker::ClientError::Cause::not_everywhere) return fail(error->text);
+  partial_ = fmt::format("the definitions were imported, and some revoke access: {}", error->text);
 }
 
 void ImportRun::fail(const std::string& reason) {

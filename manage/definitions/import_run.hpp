@@ -44,8 +44,10 @@ class ImportRun {
 
   bool is_waiting() const { return pending_ != 0; }
   bool is_finished() const { return pending_ == 0 && next_ == commands_.size(); }
-  // Why the import stopped; empty: no error. The commands before it stay in effect.
-  const std::string& error() const { return error_; }
+  // Whether an error has stopped the import. The commands before it stay in effect.
+  bool has_stopped() const { return !error_.empty(); }
+  // Why the import stopped, or is not in effect on every node; empty: no error.
+  const std::string& error() const { return has_stopped() ? error_ : partial_; }
   // With the warnings about the commands so far (see warning_about()).
   const ImportReport& report() const { return report_; }
 
@@ -62,6 +64,7 @@ class ImportRun {
   ShardIndex next_shard_ = 0;
   std::vector<NodeId> proposed_owners_;  // of the pending declarations of queues, the oldest first
   std::string error_;
+  std::string partial_;  // see ClientError::Cause::not_everywhere
   ImportReport report_;
 };
 

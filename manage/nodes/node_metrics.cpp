@@ -92,6 +92,11 @@ std::span<const Metric> health_metrics() {
        metric_source<NodeStats>([](const NodeStats& node) { return has_alarm(node, "file_descriptor_limit"); })},
       {"", "alarms_disk_failure", untyped, "1 if disk writes on this node are failing or hanging", none,
        metric_source<NodeStats>([](const NodeStats& node) { return has_alarm(node, "disk_failure"); })},
+      {"", "alarms_raised_total", counter, "Alarms that this node has raised, however short", none,
+       metric_source<NodeStats>([](const NodeStats& node) { return node.alarms_raised; })},
+      {"", "connections_closed_for_limit_total", counter,
+       "Connections that this node has closed because they exceeded a limit", none,
+       churn_counter<&broker::ChurnCounts::closed_for_limit>},
       {"", "node_running", gauge, "1 if the broker is running, 0 if it is stopped or waiting for its cluster", none,
        process_value<&ProcessStatus::app_running>},
       {"", "node_draining", gauge, "1 if this node is in maintenance mode", none,
@@ -129,7 +134,7 @@ std::span<const Metric> peer_metrics() {
        metric_source<NodeStats>(
            [](const NodeStats& node) { return std::ranges::count(node.peers, false, &PeerStats::is_reachable); })},
       {"", "definitions_stale", gauge,
-       "1 while this node's definitions may be out of date, so that unroutable messages wait", none,
+       "1 while this node's definitions may be out of date, so that confirms and unroutable messages wait", none,
        metric_source<NodeStats>([](const NodeStats& node) { return node.has_stale_definitions ? 1 : 0; })},
       {"", "stalled_cluster_peers", gauge, "Reachable nodes that are not processing traffic from this node", none,
        metric_source<NodeStats>(

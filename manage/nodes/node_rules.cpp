@@ -51,8 +51,8 @@ void examine_alarms(const ProcessStatus& process, const NodeProblems& problems) 
             {},
             {},
             "Raise resources.limits.memory in the Helm values. The node derives its memory limit from the pod's."},
-           {"Or delete unneeded queues and close unneeded connections. The memory_holder notices list the largest "
-            "ones."}}};
+           {"Or delete unneeded queues and close unneeded connections. Any that use more than 2% of the limit have a "
+            "memory_holder notice."}}};
     });
   if (std::ranges::count(process.alarms, "disk") != 0)
     problems.add("disk_alarm", Severity::critical, [&] {

@@ -44,6 +44,12 @@ constexpr FaultRule kFaultRules[] = {
      "If the losing node names a file, review it, pass it to import_definitions, and delete it. Repeat any undone "
      "changes. A third node or a witness prevents a split brain. This finding clears after a day.",
      nullptr},
+    {LastingFault::alarm_raised, "recent_alarm", Severity::notice,
+     "Clients were blocked while the alarm lasted. If it recurs, find its cause (docs/guides/troubleshooting.md). This "
+     "finding clears an hour after the last such alarm.",
+     nullptr},
+    {LastingFault::closed_for_limit, "connection_closed_for_limit", Severity::warning,
+     "Fix the application, or raise the limit. This finding clears an hour after the last such connection.", nullptr},
 };
 
 // A remedy whose command, if there is one, runs on the host of the node.
@@ -57,7 +63,8 @@ void examine_log_line(const ProcessStatus& process, const LoggedProblem& logged,
   const FaultRule* known = std::ranges::find(kFaultRules, logged.fault, &FaultRule::fault);
   if (known != std::end(kFaultRules))
     return problems.add(known->rule, known->severity, [&] {
-      return confidential(fmt::format("Node {} has logged: {}", process.node, logged.text),
+      const std::string times = logged.count > 1 ? fmt::format(" {} lines like this", logged.count) : "";
+      return confidential(fmt::format("Node {} has logged{}: {}", process.node, times, logged.text),
                           on_host(process, known->advice, known->command));
     });
   problems.add("repeated_warning", Severity::notice, [&] {

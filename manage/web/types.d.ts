@@ -95,6 +95,7 @@ interface Channel extends Named {
 }
 interface Consumer {
   queue: Named; consumer_tag: string; ack_required: boolean; prefetch_count: number; active: boolean; next_offset?: number;
+  idle_reason?: string;
   channel_details: { name: string; connection_name: string; user_provided_name?: string };
 }
 interface Overview {

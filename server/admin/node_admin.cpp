@@ -236,7 +236,7 @@ void NodeAdmin::continue_import(const std::shared_ptr<Import>& import) {
             std::move(command));
   if (!import->run.is_finished() || !import->from.answer) return;
   const ReplyHandler answer = std::exchange(import->from.answer, nullptr);
-  if (!import->run.error().empty()) return answer(import_reply(import->run, import->returns_counts));
+  if (import->run.has_stopped()) return answer(import_reply(import->run, import->returns_counts));
   registry_calls_.run_all(std::move(import->registry_calls), [import, answer](const registry::MaybeError& error) {
     if (error) import->run.fail(error->text);
     answer(import_reply(import->run, import->returns_counts));

@@ -56,7 +56,8 @@ void NodeAdmin::run(const manage::ShardQuery& query, ClusterRowsHandler found) {
   catalog().for_each_node([&](const broker::NodeDefinition& node) {
     // A node that is down, but whose process may still run, may also have clients.
     const bool is_silent = view().controller().detector().is_unreachable(node.id);
-    const bool has_rows = node.running || (node.may_return && is_silent) || asks_all_members;
+    const bool may_run = node.may_return && is_silent && !catalog().peer(node.id).seems_gone;
+    const bool has_rows = node.running || may_run || asks_all_members;
     if (node.id == identity_.self || !has_rows || (!query.only.empty() && !owners.contains(node.id))) return;
     if (is_silent)
       gathering.unanswered.push_back(node.name);

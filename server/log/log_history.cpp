@@ -7,11 +7,16 @@ namespace {
 
 constexpr std::size_t kRememberedBytesMax = 1024;
 
+bool is_brief(LastingFault fault) {
+  return fault == LastingFault::alarm_raised || fault == LastingFault::closed_for_limit;
+}
+
 }  // namespace
 
 bool LogHistory::has_ended(const Group& fault, Instant now) {
   using enum LastingFault;
   const LastingFault kind = fault.problem.fault;
+  if (is_brief(kind)) return now - fault.last_ms >= kBriefFaultTime_ms;
   const bool is_past = kind == data_damaged || kind == copies_lost || kind == index_repaired || kind == split_brain;
   return is_past && now - fault.last_ms >= kPastFaultTime_ms;
 }
@@ -22,9 +27,10 @@ void LogHistory::add(const LogLine& line, Instant now) {
   if (is_lasting) std::erase_if(faults_, [now](const auto& entry) { return has_ended(entry.second, now); });
   Groups& groups = is_lasting ? faults_ : others_;
   std::string text = line.text.substr(0, kRememberedBytesMax);
-  std::string key = text;
+  // Clients can cause any number of closures, which must not take the places of other faults.
+  std::string key = line.fault == LastingFault::closed_for_limit ? "" : text;
   // Faults of two ports or files are two faults.
-  if (!is_lasting) std::erase_if(key, [](char c) { return c >= '0' && c <= '9'; });
+  if (!is_lasting || is_brief(line.fault)) std::erase_if(key, [](char c) { return c >= '0' && c <= '9'; });
   if (groups.size() == kGroupsMax && !groups.contains(key)) {
     if (is_lasting) return;
     // Lines that come once must not displace those that repeat.

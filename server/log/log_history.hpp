@@ -22,6 +22,8 @@ class LogHistory {
   static constexpr Instant kQuietTime_ms = 60'000;
   // Damage and losses are events, which no operator can undo. They are reported for this time after their last line.
   static constexpr Instant kPastFaultTime_ms = 24 * 3'600'000;
+  // Likewise for alarms and closed connections, which lose nothing.
+  static constexpr Instant kBriefFaultTime_ms = 3'600'000;
   // Lasting faults and other groups each have this limit.
   static constexpr std::size_t kGroupsMax = 64;
 

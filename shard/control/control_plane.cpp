@@ -106,8 +106,10 @@ void ControlPlane::on_shutdown() {
 
 void ControlPlane::on_alarms_changed(Alarms::Change change) {
   if (change.own_changed) host_.controller().set_alarms(shard_.flow.alarms().own());
+  for (const cluster::NodeEvent& event : change.events) shard_.queries.timeline().add(event, shard_.now);
   for (cluster::NodeEvent& event : change.events) shard_.publishers.add(std::move(event));
   shard_.pending.add_log(std::move(change.log), LogLevel::warning, LogCategory::general);
+  shard_.pending.add_log(std::move(change.faults));
 }
 
 // ---- the state of other nodes ----
@@ -201,7 +203,9 @@ bool ControlPlane::apply_controller_effects() {
   if (host_.split_report().has_event() && shard_.replica.is_serving())
     effects.node_events.emplace_back(*host_.split_report().take_event());
   for (const cluster::NodeEvent& event : effects.node_events) shard_.queries.timeline().add(event, shard_.now);
-  for (cluster::NodeEvent& event : effects.node_events) shard_.publishers.add(std::move(event));
+  // Each node publishes its own alarms, and the controller reports only those of its peers.
+  for (cluster::NodeEvent& event : effects.node_events)
+    if (!std::holds_alternative<cluster::AlarmChange>(event)) shard_.publishers.add(std::move(event));
   if (host_.take_nodes_changed()) {
     controller.on_nodes_changed(now_ms());
     share_node_states();

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <limits>
+
 #include "manage/core/columns.hpp"
 
 namespace warren::shard {
@@ -24,7 +26,10 @@ std::string timeline_text(const cluster::PauseChange& event) {
 std::string timeline_text(const cluster::DivergentReplayed& event) {
   return fmt::format("{} divergent messages were republished, {} were lost", event.messages, event.lost);
 }
-std::string timeline_text(const cluster::AlarmChange&) { return {}; }
+std::string timeline_text(const cluster::AlarmChange& event) {
+  return fmt::format("{} {} its {} alarm", event.peer.empty() ? "This node" : "Node " + event.peer,
+                     event.set ? "raised" : "cleared", event.type);
+}
 std::string timeline_text(const cluster::DefinitionRejected&) { return {}; }
 
 }  // namespace
@@ -46,7 +51,23 @@ void Timeline::add(const broker::Catalog& catalog, const broker::CatalogChanges&
 
 void Timeline::add(const cluster::NodeEvent& event, const Now& now) {
   std::string text = std::visit([](const auto& any) { return timeline_text(any); }, event);
+  if (std::holds_alternative<cluster::AlarmChange>(event)) return add_frequent(std::move(text), now.wall_ms());
   if (!text.empty()) add({now.wall_ms(), std::move(text)});
+}
+
+void Timeline::add(const LogLine& line, const Now& now) {
+  if (line.fault != LastingFault::closed_for_limit) return;
+  add_frequent("This node closed a connection that had exceeded a limit; its log has the details", now.wall_ms());
+}
+
+void Timeline::add_frequent(std::string text, WallMs time) {
+  constexpr WallMs kJoinedWithin_ms = 600'000;
+  for (std::size_t i = entries_.size(); i-- > 0 && time - entries_[i].time < kJoinedWithin_ms;)
+    if (entries_[i].text == text) {
+      ++entries_[i].repeats;
+      return;
+    }
+  add({time, std::move(text)});
 }
 
 void Timeline::add(const broker::Catalog& catalog, const broker::OwnerChanged& change, WallMs time) {
@@ -74,7 +95,10 @@ manage::Rows Timeline::rows() const {
     const std::string queues = !entry.to                ? ""
                                : entry.more_queues == 0 ? "1 queue "
                                                         : fmt::format("{} queues ", entry.more_queues + 1);
-    rows.push_back({fmt::format("{:03}", rows.size()), {{"time", entry.time}, {"text", queues + entry.text}}});
+    const std::string repeats = entry.repeats == 0 ? "" : fmt::format(" ({} times in ten minutes)", entry.repeats + 1);
+    // The rows of all shards are merged.
+    rows.push_back({fmt::format("{:020}{:03}", std::numeric_limits<WallMs>::max() - entry.time, rows.size()),
+                    {{"time", entry.time}, {"text", queues + entry.text + repeats}}});
   }
   return rows;
 }

@@ -1,8 +1,9 @@
-// The recent failures and failovers of the cluster, as this process has seen them.
+// The recent failures, failovers and alarms of the cluster, as this process has seen them.
 #pragma once
 
 #include <string>
 
+#include "base/log_line.hpp"
 #include "base/ring.hpp"
 #include "base/time.hpp"
 #include "broker/catalog/catalog.hpp"
@@ -18,6 +19,8 @@ class Timeline {
   // Records the failures and failovers among the changes. Requires: `applied` is already applied to `catalog`.
   void add(const broker::Catalog& catalog, const broker::CatalogChanges& applied, const Now& now);
   void add(const cluster::NodeEvent& event, const Now& now);
+  // Records the line if it reports a connection that was closed for a limit.
+  void add(const LogLine& line, const Now& now);
 
   // Returns one row per entry, with the columns "time" (milliseconds since 1970) and "text". The sort keys put the
   // newest entry first.
@@ -31,9 +34,12 @@ class Timeline {
     NodeId from = {};
     NodeId to = {};
     std::uint64_t more_queues = 0;
+    std::uint64_t repeats = 0;
   };
 
   void add(Entry entry);
+  // For events that can repeat so often that they would push all others out.
+  void add_frequent(std::string text, WallMs time);
   void add(const broker::Catalog& catalog, const broker::OwnerChanged& change, WallMs time);
 
   Ring<Entry> entries_;

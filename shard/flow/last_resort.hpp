@@ -9,10 +9,9 @@
 
 namespace warren::shard {
 
-// An alarm blocks publishers, but it frees nothing that connections hold. So every kInterval_ms of an alarm, the shard
-// acts: first it drops its caches, and later it closes the connections that hold the most. That loses no confirmed
-// message, because the unacked deliveries of a closed connection are requeued. Unread output is left to the send
-// timeout, and incomplete publishes to IncompleteMessages.
+// Every kInterval_ms of an alarm, the shard acts: first it drops its caches, and then it closes the connections whose
+// own work the alarm would block for ever. No other connection is closed, because the one that holds the most memory
+// need not have caused the alarm. If the alarm persists, publishers stay blocked.
 class LastResort {
  public:
   static constexpr Instant kInterval_ms = 5000;
@@ -20,35 +19,22 @@ class LastResort {
   struct Measurement {
     std::uint64_t used_bytes = 0;       // by the whole node
     std::uint64_t watermark_bytes = 0;  // zero: an operator blocks all publishers, and the node does not lack memory
-    bool is_paging = false;             // this shard is moving messages to the store
   };
   // Unless the action is `none`, the caller must call choose() next. `drop_caches` comes once per alarm.
   enum class Action : std::uint8_t { none, drop_caches, check_connections };
   Action on_measurement(const Measurement& memory, Instant now);
 
   struct Holder {
-    SessionRef session;
+    SessionId session;
     // Open transactions and unread direct replies. Neither can be paged out, and an alarm blocks commits.
     std::uint64_t blocked_work_bytes = 0;
-    std::uint64_t held_bytes = 0;  // see Session::held_bytes()
   };
-  struct Limits {
-    std::uint64_t blocked_work_bytes = 0;  // that all connections of the shard may keep
-    ShardIndex shards = 1;
-  };
-  struct Victim {
-    SessionRef session;
-    std::uint64_t bytes = 0;  // the amount for which it was chosen
-    bool is_for_blocked_work = false;
-  };
-  // Returns the connections to close, the largest first. Blocked work is cut back to its limit. Other memory counts
-  // only if the alarm has outlasted the caches without getting better, and if closing connections can end it.
-  std::vector<Victim> choose(std::vector<Holder> holders, const Limits& limits) const;
+  // Returns the connections to close, the largest first, so that the others hold at most `bytes_max` together.
+  static std::vector<SessionId> choose(std::vector<Holder> holders, std::uint64_t bytes_max);
 
  private:
-  Instant act_at_ = kNever;         // kNever: there is no alarm
-  std::uint64_t used_bytes_ = 0;    // at the last action; 0: there was none during this alarm
-  std::uint64_t excess_bytes_ = 0;  // that the node must free, as of the last action; 0: it may recover by itself
+  Instant act_at_ = kNever;  // kNever: there is no alarm
+  bool has_dropped_caches_ = false;
 };
 
 }  // namespace warren::shard

@@ -41,6 +41,8 @@ Thresholds divide_memory(const Thresholds& ceilings, const NodeMemory& memory) {
   // a backlog must not take memory from the consumers that are needed to remove it.
   const std::size_t fixed_share = watermark / memory.shards;
   fit(result.window_bytes, fixed_share / 80, 4 * kMiB);
+  fit(result.provisional_bytes, fixed_share / 16, 4 * kMiB);
+  fit(result.ending_bytes, fixed_share / 16, 4 * kMiB);
   fit(result.dead_lines_bytes, fixed_share / 32, 4 * kMiB);
   fit(result.dead_unconfirmed_bytes, fixed_share / 64, 4 * kMiB);
   fit(result.dead_aside_bytes, fixed_share / 32, 2 * kMiB);

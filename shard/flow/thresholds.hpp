@@ -32,6 +32,9 @@ struct Thresholds {
   std::int64_t window_bytes = limits::kPublishWindowBytes;
   // What each connection may publish to full destinations per wait limit; see SessionHost::use_own_credit().
   std::int64_t own_credit_bytes = limits::kReadBytesMax;
+  // Publishes that must be routed again; see ProvisionalRoutes. Those with and without a confirm have this much each.
+  std::size_t provisional_bytes = 32 << 20;
+  std::size_t ending_bytes = 64 << 20;  // publishes to the transient queues of crashed nodes; see EndingQueues
 
   // A node with more unprocessed bytes is overloaded. At full rate, a frozen node gets there in about half a second.
   std::int64_t overloaded_bytes() const { return 4 * window_bytes; }
@@ -66,7 +69,8 @@ struct Thresholds {
   // ---- clients ----
 
   std::size_t session_backlog_bytes = 16 << 20;  // unsent output above which a session gets no more deliveries
-  // The channels and consumers of one vhost. No alarm frees these, so they are not part of message_bytes().
+  // The channels and consumers of one vhost, and likewise its unacked deliveries and its unsent output. No alarm frees
+  // these, so they are not part of message_bytes().
   std::size_t vhost_channel_bytes = kUnlimitedBytes;
   // The histories of all x-recent-history exchanges. Every shard has the same messages, so this is for the whole node.
   std::size_t history_bytes = kUnlimitedBytes;
@@ -74,7 +78,8 @@ struct Thresholds {
   // A replication batch of this size occupies a connection for so long that it goes to a majority first.
   std::size_t long_batch_bytes() const { return unsynced_bytes / 2; }
 
-  // The memory that the shard's messages take if every place where they can wait is at its threshold.
+  // The memory that the shard's messages take if every place where they can wait is at its threshold. It omits the
+  // places that are used only while a node is cut off or has crashed.
   std::size_t message_bytes() const;
 };
 

@@ -301,12 +301,6 @@ class QueueHost {
     queues_.for_each([&](QueueId id, const std::unique_ptr<LocalQueue>&) { visit(id); });
     mirrors_.for_each_id(visit);
   }
-  // Returns the unacked deliveries of each session that consumes from these queues. Visits all consumers.
-  std::map<SessionRef, std::uint64_t> count_unacked() const {
-    std::map<SessionRef, std::uint64_t> counts;
-    queues_.for_each([&](QueueId, const std::unique_ptr<LocalQueue>& one) { one->queue->count_unacked(counts); });
-    return counts;
-  }
   std::size_t size() const { return queues_.size(); }
 
   // See Shard::check_invariants().

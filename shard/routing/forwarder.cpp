@@ -18,6 +18,12 @@ void Forwarder::forward(broker::AddressedCommand& addressed) {
   if (enqueue != nullptr && enqueue->is_numbered())
     return pending_.session_events.push_back(
         {enqueue->publisher, broker::ResendRequested{producer_of(enqueue->channel)}});
+  if (enqueue != nullptr && catalog_.is_ending(*queue) && broker::is_client(enqueue->publisher.id)) {
+    if (const std::uint64_t sequence = enqueue->sequence; sequence != 0)
+      pending_.session_events.push_back(
+          {enqueue->publisher, broker::PublishConfirmed{enqueue->channel, sequence, sequence}});
+    return ending_.keep(queue->ref.id, std::move(*enqueue));
+  }
   // Neither credit nor the memory alarm holds back the broker's own publishes, such as dead letters.
   const bool is_surplus = sender_.full() && enqueue != nullptr && !broker::is_client(enqueue->publisher.id) &&
                           sender_.windows().is_flooded(queue->owner);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "shard/pending_messages.hpp"
+#include "shard/routing/ending_queues.hpp"
 #include "shard/routing/shard_sender.hpp"
 #include "shard/sessions/session_host.hpp"
 #include "shard/shard_settings.hpp"
@@ -19,7 +20,8 @@ class Forwarder {
         pending_(pending),
         sender_(sender),
         sessions_(sessions),
-        removals_(removals) {}
+        removals_(removals),
+        ending_(catalog, settings.thresholds, removals) {}
 
   // Sends a command to the owner of its queue, leaving `addressed` moved-from. Requires: the queue is not on this
   // shard.
@@ -29,6 +31,9 @@ class Forwarder {
   void send_replication();
   // Delivers the pending session messages that are for this shard's sessions, and forwards the rest.
   void deliver_session_messages();
+
+  EndingQueues& ending() { return ending_; }
+  const EndingQueues& ending() const { return ending_; }
 
  private:
   void answer_for_missing_queue(QueueId queue, const broker::Enqueue& publish);
@@ -40,6 +45,7 @@ class Forwarder {
   ShardSender& sender_;
   SessionHost& sessions_;
   broker::RemovalRecorder& removals_;
+  EndingQueues ending_;
 };
 
 }  // namespace warren::shard

@@ -72,6 +72,7 @@ std::unique_ptr<SessionHost::SessionEntry> SessionHost::take(SessionId id) {
   std::unique_ptr<SessionEntry> entry = sessions_.take(id);
   if (entry->incomplete_bytes != 0) incomplete_.set_bytes(id, {}, 0);
   entry->session.hold_bodies(false);
+  entry->session.uncount(connections_);
   const SessionState& state = entry->session.session_state();
   if (state.counted_channels != 0) connections_.change_channels(state.account(), state.counted_channels, 0);
   connections_.change_channel_bytes(state.vhost, state.counted_channel_bytes, 0);
@@ -284,6 +285,7 @@ void SessionHost::run_turns() {
     if (!context_.work.spent()) at->session.take_turn(context_);
   }
   continue_commits();
+  reroute();
   Ring<broker::session::EndedConsumers>& ended = context_.ended_consumers;
   while (!ended.empty() && ended.front().free_some(context_.work)) ended.pop_front();
 }
@@ -299,7 +301,23 @@ void SessionHost::continue_commits() {
   set_sender({});
 }
 
+void SessionHost::reroute() {
+  broker::session::ProvisionalRoutes& routes = context_.provisional;
+  while (!context_.work.spent() && routes.is_due(context_)) {
+    const std::optional<broker::session::Rerouted> rerouted = routes.next(context_);
+    if (!rerouted) continue;
+    const SessionId publisher = rerouted->route.publisher.id;
+    SessionEntry* at = find(publisher);
+    at == nullptr ? set_sender(publisher) : touch(publisher, *at);
+    if (at == nullptr || !at->session.deliver(*rerouted, context_)) enqueue_added(*rerouted, 0, context_);
+    any_dirty_ = true;  // so that the shard routes the commands in this step
+  }
+  routes.release_settled();
+}
+
 bool SessionHost::end_steps() {
+  if (context_.provisional.is_due(context_)) [[unlikely]]
+    reroute();
   limit_incomplete_messages();
   if (!std::exchange(any_dirty_, false)) return false;
   for (std::size_t i = 0; i < busy_.size(); ++i)  // a session may make others busy
@@ -416,8 +434,7 @@ void SessionHost::check_paused_clients() {
   }
 }
 
-void SessionHost::relieve_memory(const LastResort::Measurement& memory,
-                                 const std::function<std::map<SessionRef, std::uint64_t>()>& count_unacked) {
+void SessionHost::relieve_memory(const LastResort::Measurement& memory) {
   const LastResort::Action action = last_resort_.on_measurement(memory, now_.instant_ms);
   if (action == LastResort::Action::none) return;
   if (action == LastResort::Action::drop_caches) {
@@ -432,21 +449,16 @@ void SessionHost::relieve_memory(const LastResort::Measurement& memory,
     const Session& session = entry->session;
     const SessionState& state = session.session_state();
     if (!session.running() || state.client.internal) return;
-    holders.push_back({state.self, session.transaction_bytes() + state.unread_reply_bytes(), session.held_bytes()});
+    holders.push_back({state.self.id, session.transaction_bytes() + state.unread_reply_bytes()});
   });
-  for (const auto& [session, unacked] : count_unacked())
-    if (session.node != settings_.identity.self) holders.push_back({session, 0, unacked * broker::kQueueUnackedBytes});
-  const LastResort::Limits limits{settings_.thresholds.incomplete_bytes, settings_.shards};
-  for (const LastResort::Victim& victim : last_resort_.choose(std::move(holders), limits)) close_memory_holder(victim);
+  for (const SessionId id : LastResort::choose(std::move(holders), settings_.thresholds.incomplete_bytes))
+    close_for_blocked_work(id);
 }
 
-void SessionHost::close_memory_holder(const LastResort::Victim& victim) {
-  if (victim.session.node != settings_.identity.self)
-    return context_.session_messages.push_back({victim.session, broker::MemoryHolderNotice{victim.bytes}});
-  SessionEntry& entry = *find(victim.session.id);
-  touch(victim.session.id, entry);
+void SessionHost::close_for_blocked_work(SessionId id) {
+  SessionEntry& entry = *find(id);
+  touch(id, entry);
   Session& session = entry.session;
-  if (!victim.is_for_blocked_work) return session.close_memory_holder(victim.bytes, context_);
   const bool is_for_replies = session.transaction_bytes() < session.session_state().unread_reply_bytes();
   session.force_close(is_for_replies ? kUnreadRepliesReason : kOpenTransactionsReason, context_,
                       amqp::ReplyCode::resource_error);

@@ -86,6 +86,7 @@ class SessionHost {
     });
   }
   void notify(const broker::PeerChange& change) {
+    reroute();  // before the publishes that the change may release
     for_each([&](Session& session, SessionContext& context) { session.on_peer_change(change, context); });
   }
   void execute(const CloseSessions& action);
@@ -116,7 +117,10 @@ class SessionHost {
   // ---- long work ----
 
   // Whether no session has work left from earlier steps.
-  bool idle() const { return turns_.idle() && context_.unfinished_commits.empty() && context_.ended_consumers.empty(); }
+  bool idle() const {
+    return turns_.idle() && context_.unfinished_commits.empty() && context_.ended_consumers.empty() &&
+           !context_.provisional.is_due(context_);
+  }
   void run_turns();
   // Ends the step of every session that has had input since the last call. Returns false if there was no such session.
   bool end_steps();
@@ -157,28 +161,30 @@ class SessionHost {
   // deliveries.
   bool is_backlogged(SessionId id) {
     const SessionEntry* at = find(id);
-    return at != nullptr &&
-           at->session.session_state().pending_output_bytes() > settings_.thresholds.session_backlog_bytes;
+    if (at == nullptr) return false;
+    const broker::session::SessionState& state = at->session.session_state();
+    return state.pending_output_bytes() > settings_.thresholds.session_backlog_bytes ||
+           (has_long_output(state) && exceeds_output_share(state, context_));
   }
   // Asks the driver whether the clients of long-paused sessions are still there, if other clients may be waiting for
   // their unacked messages. A socket that is not read would not show the end of its client. Call at deadline().
   void check_paused_clients();
   // Ends a memory alarm that neither consumers nor paging can end; see LastResort. Call after each memory measurement.
-  // `count_unacked` returns the unacked deliveries of the shard's queues for each session.
-  void relieve_memory(const LastResort::Measurement& memory,
-                      const std::function<std::map<SessionRef, std::uint64_t>()>& count_unacked);
+  void relieve_memory(const LastResort::Measurement& memory);
   // The time by which the shard must run a step, even without input.
   Instant deadline() const {
     return std::min({incomplete_.deadline(), next_report_at_, repeat_flushes_at_, check_paused_at_});
   }
 
   std::size_t size() const { return sessions_.size(); }
+  std::size_t provisional_bytes() const { return context_.provisional.bytes(); }
   broker::session::ConnectionCounts& connections() { return connections_; }
   const broker::session::ConnectionCounts& connections() const { return connections_; }
   ConnectionTotals& totals() { return totals_; }
   const broker::ClientCounts& counts() const { return context_.counts; }
   const std::string& node_name() const { return settings_.identity.name; }
   bool has_alarm() const { return (context_.alarms & broker::session::kBlockingAlarms) != 0; }
+  std::uint64_t vhost_channel_bytes_max() const { return settings_.session.vhost_channel_bytes_max; }
   Instant consumer_timeout_ms() const { return settings_.session.consumer_timeout_ms; }
 
   // Appends the writes, closes, moves and changes of reading of all sessions with input in this step.
@@ -222,8 +228,10 @@ class SessionHost {
   // sender's commands that exceed one step's work budget.
   void set_sender(SessionId id);
   void continue_commits();
+  // Continues with ProvisionalRoutes, until the budget is spent.
+  void reroute();
   void limit_incomplete_messages();
-  void close_memory_holder(const LastResort::Victim& victim);
+  void close_for_blocked_work(SessionId id);
   void collect_effects(SessionId id, SessionEntry& entry, ShardEffects& effects);
   void send_flushes(QueueId partitioned);
   void recycle_output(broker::session::Output output);

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/log_line.hpp"
 #include "cluster/controller/status/node_event.hpp"
 
 namespace warren::shard {
@@ -30,6 +31,7 @@ class Alarms {
     bool own_changed = false;
     std::vector<cluster::NodeEvent> events;
     std::vector<std::string> log;
+    LogLines faults = {};  // one for each new alarm of this node, with the figures that have caused it
   };
 
   AlarmCauses causes;
@@ -45,10 +47,23 @@ class Alarms {
   std::uint8_t own() const { return own_; }
   // The alarms that block publishers.
   std::uint8_t blocking() const { return blocking_; }
+  // How many times own() has gained an alarm.
+  std::uint64_t raised() const { return raised_; }
   // Sets the combined alarms of the other nodes. Returns whether they changed; if so, the caller must call update().
   bool set_peers(std::uint8_t alarms) { return std::exchange(peers_, alarms) != alarms; }
 
  private:
+  // A resource as last measured.
+  struct Level {
+    std::uint64_t bytes = 0;
+    std::uint64_t limit_bytes = 0;
+  };
+
+  std::string describe(std::string_view alarm) const;
+
+  Level memory_;
+  Level free_disk_;
+  std::uint64_t raised_ = 0;
   std::uint8_t own_ = 0;
   std::uint8_t peers_ = 0;
   std::uint8_t blocking_ = 0;

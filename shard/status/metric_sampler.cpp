@@ -149,6 +149,7 @@ manage::NodeStats node_stats(const Shard& shard, manage::ProcessStatus process, 
   manage::NodeStats object;
   object.process = std::move(process);
   object.process.alarms = cluster::alarm_names(shard.own_alarms());
+  object.alarms_raised = shard.alarms_raised();
   object.process.health = manage::health_of(shard.catalog().find_node(object.process.node));
   object.cluster_name = shard.catalog().cluster_name();
   if (object.cluster_name.empty()) object.cluster_name = std::move(cluster_name);

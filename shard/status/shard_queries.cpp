@@ -6,6 +6,7 @@
 
 #include "base/work_budget.hpp"
 #include "broker/catalog/assignment/partitions.hpp"
+#include "manage/clients/client_rules.hpp"
 #include "manage/clients/session_rows.hpp"
 #include "manage/core/catalog_scan.hpp"
 #include "manage/core/rules.hpp"
@@ -205,6 +206,11 @@ void ShardQueries::examine_queue(Listing& listing, const broker::Catalog& catalo
         {catalog, *definition, queue, queues.traffic(id), sessions.counts().interval(), now.wall_s, backlog},
         listing.problems);
     if (backlog.is_stalled) listing.stalled.add_queue(id);
+    std::map<SessionRef, std::uint64_t> unacked;
+    queue.count_unacked(unacked);
+    for (const auto& [session, count] : unacked)
+      if (session.node != definition->owner)
+        listing.holders.add_connection(definition->vhost, session, {}, count * broker::kQueueUnackedBytes);
   }
   examine_copy(catalog, id, queues, sessions.node_name(), listing.problems);
   if (const broker::QueueMessages* messages = queues.messages_of(id))
@@ -233,10 +239,12 @@ bool ShardQueries::visit_next(Listing& listing, const broker::Catalog& catalog, 
                                           sessions.has_alarm(),
                                           sessions.counts().interval(),
                                           listing.started};
-      if (query.kind == manage::QueryKind::problems)
+      if (query.kind == manage::QueryKind::problems) {
         listing.stalled.add_session(listed);
-      else
+        manage::find_session_problems(listed, listing.problems);
+      } else {
         listing.of_session.add_rows(query, listed, work, listing.rows);
+      }
     } else {
       listing.of_session = {};
     }
@@ -271,6 +279,8 @@ void ShardQueries::continue_listings(const broker::Catalog& catalog, const Queue
     }
     if (listing.query.kind == manage::QueryKind::problems) {
       manage::find_client_problems(sessions.counts(), catalog, listing.problems);
+      manage::find_channel_memory_problems(sessions.connections(), sessions.vhost_channel_bytes_max(), catalog,
+                                           sessions.node_name(), listing.problems);
       examine_replays(queues, sessions.node_name(), listing.problems);
       manage::find_removal_problems(queues.removals(), catalog, sessions.node_name(), listing.problems);
       report_memory_holders(listing, catalog, sessions);
@@ -288,8 +298,8 @@ void ShardQueries::report_memory_holders(Listing& listing, const broker::Catalog
   if (!manage::is_near_limit(usage_.now.memory_bytes, watermark_bytes_)) return;
   sessions.inspect([&](const broker::session::Session& session) {
     const broker::session::SessionState& state = session.session_state();
-    listing.holders.add_connection(state.vhost, state.client.name,
-                                   session.incomplete_bytes() + session.transaction_bytes());
+    if (manage::is_listed(state))
+      listing.holders.add_connection(state.vhost, state.self, state.client.name, session.held_bytes());
   });
   listing.holders.report(catalog, sessions.node_name(), std::max(watermark_bytes_ / 50, kHolderBytesMin),
                          listing.problems);

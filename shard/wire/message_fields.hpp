@@ -123,7 +123,7 @@ void message_fields(Of<broker::Ack> auto& item, auto& visit) {
   visit.number(item.first);
   visit.number(item.last);
   visit.choice(item.outcome, broker::AckOutcome::undelivered);
-  visit.choice(item.cause, broker::RequeueCause::channel_end);
+  visit.choice(item.cause, broker::RequeueCause::broker);
 }
 
 constexpr WireTag tag_of(const broker::Reclaim&) { return WireTag::reclaim; }

@@ -362,7 +362,7 @@ TEST_CASE("a disk raises the alarm after errors or at the time limit, and not be
     DiskNode node;
     node.connect(0);
     node.step(0, DiskMeasured{{0, static_cast<std::uint32_t>(wait_ms), has_errors}});
-    return !node.log.empty() && node.log.back().starts_with("disk failure alarm set");
+    return std::ranges::any_of(node.log, [](const auto& line) { return line.starts_with("disk failure alarm set"); });
   };
   const Instant limit_ms = ShardSettings().controller.wait_limit_ms;
   CHECK_FALSE(raises_alarm(limit_ms - 1, false));

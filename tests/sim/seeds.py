@@ -36,12 +36,13 @@ SIMULATORS = {
     "pauses": "cluster-sim --mix pauses",
     "overload": "cluster-sim --mix overload",
     "everyday": "cluster-sim --mix everyday",
+    "remedies": "cluster-sim --mix remedies",
     "retries": "cluster-sim --mix retries",
 }
 # Seeds per simulator when the command line names none. They take one to two minutes of CPU time.
 USUAL_COUNTS = {"node": 400, "raft": 400, "cluster": 120, "membership": 60, "mirrors": 80, "failovers": 30, "partitions": 30}
 USUAL_COUNTS |= {"registry": 30, "quorum": 30, "disks": 50, "shovels": 40, "swarm": 320, "elastic": 90, "pauses": 200}
-USUAL_COUNTS |= {"overload": 200, "everyday": 120, "retries": 150, "splits": 100}
+USUAL_COUNTS |= {"overload": 200, "everyday": 120, "retries": 150, "splits": 100, "remedies": 100}
 # The most seeds that the search for one mutant tries.
 SEARCHED_SEEDS_MAX = 6000
 SEEDS_PER_PROCESS = 10

@@ -21,6 +21,8 @@ NO_MAJORITY = "no majority of the cluster is reachable: definitions cannot be ch
 PROMPT_REPAIR = "quorum_queue.continuous_membership_reconciliation.trigger_interval = 200"
 # A setting for tests of what happens after the wait for a silent node, which otherwise takes a minute.
 SHORT_WAIT = "cluster_publish_timeout = 2000"
+# A crashed node soon counts as ended, and clients still wait for a minute.
+SHORT_TICK = "net_ticktime = 2\ncluster_publish_timeout = 60000"
 
 
 class Node(NodeProcess):

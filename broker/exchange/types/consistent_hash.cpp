@@ -70,6 +70,7 @@ class ConsistentHashExchange final : public ExchangeType {
       : ExchangeType(!source.header && source.property == nullptr ? RouteDependence::key : RouteDependence::message),
         source_(std::move(source)) {}
 
+  bool chooses_one() const override { return true; }
   // The catalog keeps a second binding of the same destination, but its weight does not count.
   void add(Binding& binding) override {
     if (!first_.insert(destination_of(binding), &binding).second) return;

@@ -23,6 +23,7 @@ class ModulusHashExchange final : public ExchangeType {
  public:
   ModulusHashExchange() : ExchangeType(RouteDependence::key) {}
 
+  bool chooses_one() const override { return true; }
   void add(Binding& binding) override { bindings_.insert(place_of(binding), &binding); }
   void remove(Binding& binding) override { bindings_.erase(place_of(binding)); }
   void route(const RoutingInput& input, RouteSink& sink) const override {

@@ -12,6 +12,7 @@ class RandomExchange final : public ExchangeType {
  public:
   RandomExchange() : ExchangeType(RouteDependence::message) {}
 
+  bool chooses_one() const override { return true; }
   void add(Binding& binding) override { bindings_.add(binding); }
   void remove(Binding& binding) override { bindings_.remove(binding); }
   void route(const RoutingInput& input, RouteSink& sink) const override {
@@ -26,6 +27,7 @@ class LocalRandomExchange final : public ExchangeType {
  public:
   LocalRandomExchange() : ExchangeType(RouteDependence::message) {}
 
+  bool chooses_one() const override { return true; }
   void add(Binding& binding) override { bindings_.push_back(binding); }
   void remove(Binding& binding) override { bindings_.erase(bindings_.iterator_to(binding)); }
   void route(const RoutingInput& input, RouteSink& sink) const override {

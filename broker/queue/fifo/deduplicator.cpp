@@ -78,8 +78,16 @@ Instant Deduplicator::window_start(Instant now) const {
   return settings_.ttl_ms ? now - *settings_.ttl_ms : std::numeric_limits<Instant>::min();
 }
 
+bool Deduplicator::may_succeed(const DeduplicationKey& original, const Enqueue& publish, const UnackedMessages& unacked,
+                               Instant now) const {
+  if (original.has_expired(now)) return true;
+  if (original.position <= doubtful_through_.value_or(0)) return true;
+  // A commit sends its publishes before its acks. If it acks the original too, dropping the publish would lose both.
+  return publish.needs_wal && unacked.find(original.position) != nullptr;
+}
+
 Deduplicator::Verdict Deduplicator::check(const Enqueue& publish, KeyTable* keys, const UnackedMessages& unacked,
-                                          Instant now) {
+                                          Instant now, bool awaits_claims) {
   const MessageTraits& traits = publish.message->traits();
   // No publisher will retry a message that the broker moves, and it must not start a window either.
   const bool is_moved = publish.origin != PublishOrigin::client || traits.dead_lettered;
@@ -88,29 +96,26 @@ Deduplicator::Verdict Deduplicator::check(const Enqueue& publish, KeyTable* keys
   if (!digest) return {};
   const DeduplicationKey* original =
       is_moved || keys == nullptr ? nullptr : keys->find(*digest, traits.persistent, window_start(now));
-  // A commit sends its publishes before its acks. If it acks the original too, dropping the publish would lose both.
-  const bool may_replace_original =
-      original != nullptr && !original->has_window && publish.needs_wal && unacked.find(original->position) != nullptr;
-  if (original != nullptr && !may_replace_original) {
+  if (original != nullptr &&
+      (original->has_window || !(awaits_claims || may_succeed(*original, publish, unacked, now)))) {
     ++duplicates_;
     return {.is_duplicate = true};
   }
-  return {.key = DeduplicationKey{.accepted_at = now,
-                                  .digest = *digest,
-                                  .is_persistent = traits.persistent,
-                                  .has_window = settings_.has_window()}};
+  return {
+      .key = DeduplicationKey{
+          .time = now, .digest = *digest, .is_persistent = traits.persistent, .has_window = settings_.has_window()}};
 }
 
 void Deduplicator::trim(KeyTable& keys, const Now& now) const {
   const auto keys_max = static_cast<std::size_t>(settings_.keys_max.value_or(INT64_MAX));
-  while (!keys.empty() && (keys.size() > keys_max || keys.oldest().accepted_at <= window_start(now.instant_ms) ||
+  while (!keys.empty() && (keys.size() > keys_max || keys.oldest().time <= window_start(now.instant_ms) ||
                            keys.oldest().has_window != settings_.has_window()))
     keys.expire_oldest();
   if (keys.size() > limits::kDeduplicationKeysMax) keys.evict(keys.size() - limits::kDeduplicationKeysMax, now);
 }
 
 Instant Deduplicator::deadline(const KeyTable& keys) const {
-  return keys.empty() || !settings_.ttl_ms ? kNever : keys.oldest().accepted_at + *settings_.ttl_ms + kTrimDelay_ms;
+  return keys.empty() || !settings_.ttl_ms ? kNever : keys.oldest().time + *settings_.ttl_ms + kTrimDelay_ms;
 }
 
 }  // namespace warren::broker

@@ -1,6 +1,7 @@
 // Decides which publishes a queue drops as duplicates, and how long it remembers their keys (decision 86).
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -27,7 +28,13 @@ class Deduplicator {
     std::optional<DeduplicationKey> key = {};
   };
   // Classifies a publish, and counts it if it is a duplicate. `keys`: null if the queue has never had a key.
-  Verdict check(const Enqueue& publish, KeyTable* keys, const UnackedMessages& unacked, Instant now);
+  // `awaits_claims`: see DeliveryRule::awaits_reclaims().
+  Verdict check(const Enqueue& publish, KeyTable* keys, const UnackedMessages& unacked, Instant now,
+                bool awaits_claims = false);
+  // Whether doubt_acks() has yet to be called with the last position that a former owner or process has delivered.
+  bool is_new() const { return !doubtful_through_; }
+  // Clients may have acknowledged the messages up to this position, although the queue has not received the acks.
+  void doubt_acks(Position last) { doubtful_through_ = std::max(doubtful_through_.value_or(0), last); }
   // Expires the keys that are outside the window, or that belong to the other mode.
   void trim(KeyTable& keys, const Now& now) const;
   // When trim() should be called again, or kNever.
@@ -39,12 +46,16 @@ class Deduplicator {
  private:
   // Returns none if the message has no key, or an empty one.
   std::optional<KeyDigest> digest_of(const Message& message) const;
+  // Whether the publish may be meant to follow the message with this key, which is gone or about to go.
+  bool may_succeed(const DeduplicationKey& original, const Enqueue& publish, const UnackedMessages& unacked,
+                   Instant now) const;
   // Keys that were accepted at this time or earlier are outside the window.
   Instant window_start(Instant now) const;
 
   DeduplicationSettings settings_;
   // Hashed before each key, so that keys from another queue, mode or source never match.
   std::string prefix_;
+  std::optional<Position> doubtful_through_;
   std::uint64_t duplicates_ = 0;
 };
 

@@ -86,8 +86,8 @@ class DeliveryRule {
 
   // ---- messages that come back ----
 
-  // Called when a client requeues a message, or the process of the client's node has ended. Returns true if the rule
-  // has taken (moved from) the message, and will place it in end_requeue(). The rule must not access the queue's
+  // Called when a client requeues a message, or its channel ends through no decision of the broker. Returns true if the
+  // rule has taken (moved from) the message, and will place it in end_requeue(). The rule must not access the queue's
   // unacked messages during this call.
   virtual bool take_requeued(UnackedMessage&) { return false; }
   // Called after the last message that one nack, or the loss of one node, has requeued. `may_be_in_use`: only the link

@@ -42,7 +42,7 @@ void FifoQueue::on(Enqueue& enqueue, const Now& now, QueueEffects& effects) {
   if (is_recorded && messages_.needs_wal(*queued.message)) effects.count_disk_write();
   if (is_recorded) messages_.record_enqueued(queued, wal_bypass_for(enqueue), now, effects);
   if (key && !is_dead_lettered) [[unlikely]]
-    add_key(*key, queued.position, now, effects);
+    add_key(*key, queued, now, effects);
   if (consumer != nullptr) return deliver(*consumer, std::move(queued), effects, is_recorded || key);
   if (is_dead_lettered) return discard(std::move(queued), DeathReason::maxlen, effects);
   const bool head_is_cold = !messages_.ready().empty() && !messages_.ready().available();
@@ -64,8 +64,10 @@ FifoQueue::Admission FifoQueue::check_limits(Enqueue& enqueue, const Now& now, Q
     if (rule->prepare_limits(*limits_, *enqueue.message)) blocked_by_ = Blocker::requeue_in_batch;
   discard_expired_if_room(now.instant_ms, effects);
   const bool is_migrated = enqueue.origin == PublishOrigin::migration;
-  const bool lacks_room =
-      enqueue.origin == PublishOrigin::moved && !limits_->has_room(*enqueue.message, limited_length());
+  // A resent publish must not push out a confirmed message, because it may only be a second copy.
+  const bool may_displace = enqueue.may_be_copy && limits_->drops_head() && ready_count() != 0;
+  const bool needs_room = may_displace || enqueue.origin == PublishOrigin::moved;
+  const bool lacks_room = needs_room && !limits_->has_room(*enqueue.message, limited_length());
   if (lacks_room ||
       !limits_->admit(*enqueue.message, is_migrated, messages_.ready().size(), messages_.ready().body_bytes())) {
     nack(enqueue);
@@ -117,16 +119,19 @@ void FifoQueue::update_deduplicator(const QueueSettings& settings) {
 Deduplicator::Verdict FifoQueue::deduplicate(const Enqueue& enqueue, const Now& now, QueueEffects& effects) {
   // A key without a window must not outlast the TTL of its message.
   discard_expired_if_room(now.instant_ms, effects);
-  const Deduplicator::Verdict verdict =
-      deduplicator_->check(enqueue, messages_.keys(), messages_.unacked(), now.instant_ms);
+  const Deduplicator::Verdict verdict = deduplicator_->check(enqueue, messages_.keys(), messages_.unacked(),
+                                                             now.instant_ms, any_rule(&DeliveryRule::awaits_reclaims));
   if (!verdict.is_duplicate) return verdict;
   if (effects.host_counts != nullptr) ++effects.host_counts->duplicates;
   confirms_.accept_repeat(enqueue, messages_.ref().id, messages_.needs_wal(*enqueue.message), effects);
   return verdict;
 }
 
-void FifoQueue::add_key(DeduplicationKey key, Position position, const Now& now, QueueEffects& effects) {
-  key.position = position;
+void FifoQueue::add_key(DeduplicationKey key, const QueuedMessage& queued, const Now& now, QueueEffects& effects) {
+  key.position = queued.position;
+  // The message may expire far behind the head, or while it is paged out.
+  key.is_deadline = !key.has_window && queued.deadline != kNever && effects.feature_level >= kKeyDeadlines.level;
+  if (key.is_deadline) key.time = queued.deadline;
   messages_.add_key(key, now, effects);
   deduplicator_->trim(*messages_.keys(), now);
 }
@@ -260,7 +265,7 @@ void FifoQueue::on(const Ack& ack, const Now& now, QueueEffects& effects) {
       effects.count(&MessageCounts::requeued_again);
     if (ack.outcome == AckOutcome::undelivered)
       undelivered.push_back(std::move(delivery));
-    else if (ack.outcome == AckOutcome::requeued)
+    else if (ack.outcome == AckOutcome::requeued && ack.cause != RequeueCause::broker)
       requeue(std::move(delivery), effects);
     else
       finish_delivery(std::move(delivery), ack.outcome, effects);

@@ -43,6 +43,8 @@ void FifoQueue::update_rules(const QueueSettings& settings, bool follows_owner, 
 
 void FifoQueue::step(std::span<AddressedCommand> commands, const Now& now, QueueEffects& effects) {
   on_head_changed(effects);  // the host may have loaded contents
+  if (deduplicator_ != nullptr && deduplicator_->is_new()) [[unlikely]]
+    deduplicator_->doubt_acks(messages_.last_delivered());
   for (AddressedCommand& addressed : commands)
     if (!any_rule(&DeliveryRule::intercept, addressed.command, consumers_.get(), now, effects))
       std::visit([&](auto& command) { on(command, now, effects); }, addressed.command);
@@ -239,16 +241,13 @@ bool FifoQueue::on_node_down(NodeId node, const Now& now, QueueEffects& effects,
   for (DeliveryRule* rule : rules()) rule->on_node_down(node);
   messages_.unacked().take_node(node, [&](UnackedMessage&& delivery) {
     if (delivery.queued.redelivered != 0) effects.count(&MessageCounts::requeued_again);
-    // A broken link is not the fault of a message, so the rules do not see it, and it keeps its delivery count.
-    if (ended)
-      requeue(std::move(delivery), effects);
-    else
-      finish_delivery(std::move(delivery), AckOutcome::requeued, effects);
+    if (deduplicator_ != nullptr) deduplicator_->doubt_acks(delivery.queued.position);
+    // The loss of a node is not the fault of a message, so the rules do not see it, and it keeps its delivery count.
+    finish_delivery(std::move(delivery), AckOutcome::requeued, effects);
   });
   const bool came_back = messages_.unacked().size() != held_before;
-  if (came_back) end_requeue(RequeueCause::channel_end, !ended, now, effects);
-  // The end of a process may be a guess from refused connections (decision 33). A wrong one would cost a durable
-  // queue its confirmed messages, so such a queue awaits the consumers for some seconds in any case.
+  if (came_back) end_requeue(RequeueCause::broker, !ended, now, effects);
+  // The clients of a node that has restarted reconnect, so a durable queue awaits them for some seconds in any case.
   const bool are_consumers_gone = ended && !messages_.is_durable();
   const bool was_used = use_ != nullptr && use_->on_node_down(node, are_consumers_gone, now.instant_ms);
   if (was_used) touch(now.instant_ms);

@@ -46,7 +46,7 @@ QueueContents load_contents(RecoveredQueue recovered, std::size_t levels, const 
     if (run.last >= oldest) storage.on_counted(run, false);
   // The wall clock may have been set back since a key was stored.
   for (DeduplicationKey& key : recovered.keys.keys)
-    key.accepted_at = std::min(to_instant(key.accepted_at, now), now.instant_ms);
+    key.time = std::min(to_instant(key.time, now), key.is_deadline ? kNever : now.instant_ms);
   if (!recovered.keys.keys.empty()) storage.track_keys(true).add(recovered.keys.keys);
   contents.messages.reserve(recovered.messages.size());
   for (const StoredMessage& one : recovered.messages) {

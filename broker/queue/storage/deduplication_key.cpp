@@ -10,6 +10,7 @@ namespace {
 
 constexpr std::uint8_t kPersistentKey = 1;
 constexpr std::uint8_t kKeyWithWindow = 2;
+constexpr std::uint8_t kKeyWithDeadline = 4;
 constexpr std::size_t kEncodedKeyBytesMax = 2 * kVarintBytesMax + 1 + sizeof(KeyDigest);
 // Far beyond any real time, and small enough that sums of times cannot overflow.
 constexpr WallMs kKeyTimeMax_ms = WallMs{1} << 52;
@@ -21,11 +22,12 @@ void encode_keys(std::span<const DeduplicationKey> keys, const Now& clock, ByteB
   Position last_position = 0;
   WallMs last_ms = 0;
   for (const DeduplicationKey& key : keys) {
-    const WallMs time_ms = to_wall(key.accepted_at, clock);
+    const WallMs time_ms = to_wall(key.time, clock);
     const WallMs step_ms = time_ms - std::exchange(last_ms, time_ms);
     at = put_varint(at, key.position - std::exchange(last_position, key.position));
     at = put_varint(at, static_cast<std::uint64_t>(step_ms < 0 ? -2 * step_ms - 1 : 2 * step_ms));
-    *at++ = static_cast<char>((key.is_persistent ? kPersistentKey : 0) | (key.has_window ? kKeyWithWindow : 0));
+    *at++ = static_cast<char>((key.is_persistent ? kPersistentKey : 0) | (key.has_window ? kKeyWithWindow : 0) |
+                              (key.is_deadline ? kKeyWithDeadline : 0));
     std::memcpy(at, key.digest.data(), key.digest.size());
     at += key.digest.size();
   }
@@ -41,15 +43,16 @@ bool decode_keys(std::string_view encoded, const Now& clock, std::vector<Dedupli
     const std::uint8_t flags = reader.octet();
     const std::string_view digest = reader.bytes(sizeof(KeyDigest));
     if (!reader.ok() || distance == 0 || distance > (~Position{0} >> 1) - position) return false;
-    if (zigzag > 4 * kKeyTimeMax_ms || flags > (kPersistentKey | kKeyWithWindow)) return false;
+    if (zigzag > 4 * kKeyTimeMax_ms || flags > (kPersistentKey | kKeyWithDeadline)) return false;
     position += distance;
     const auto half = static_cast<WallMs>(zigzag / 2);
     time_ms += zigzag % 2 == 0 ? half : -half - 1;
     if (time_ms > kKeyTimeMax_ms || time_ms < -kKeyTimeMax_ms) return false;
     DeduplicationKey key{.position = position,
-                         .accepted_at = to_instant(time_ms, clock),
+                         .time = to_instant(time_ms, clock),
                          .is_persistent = (flags & kPersistentKey) != 0,
-                         .has_window = (flags & kKeyWithWindow) != 0};
+                         .has_window = (flags & kKeyWithWindow) != 0,
+                         .is_deadline = (flags & kKeyWithDeadline) != 0};
     std::memcpy(key.digest.data(), digest.data(), digest.size());
     keys.push_back(key);
   }

@@ -17,11 +17,14 @@ namespace warren::broker {
 using KeyDigest = std::array<std::uint8_t, 20>;
 
 struct DeduplicationKey {
-  Position position = 0;    // of the message that was accepted with the key
-  Instant accepted_at = 0;  // on this node's clock
+  Position position = 0;  // of the message that was accepted with the key
+  Instant time = 0;       // on this node's clock: when the message was accepted, or with `is_deadline`, when it expires
   KeyDigest digest = {};
   bool is_persistent = false;  // the message is persistent, so a durable queue stores the key
   bool has_window = false;     // the key lasts for the queue's window; otherwise until its message leaves the queue
+  bool is_deadline = false;    // only without a window (kKeyDeadlines)
+
+  bool has_expired(Instant now) const { return is_deadline && time <= now; }
   friend bool operator==(const DeduplicationKey&, const DeduplicationKey&) = default;
 };
 

@@ -75,8 +75,7 @@ const DeduplicationKey* KeyTable::find(const KeyDigest& digest, bool must_be_per
   std::size_t end = entries_.size();
   for (Number at = bucket.newest - first_number_; at < end; at = entries_[at].previous - first_number_) {
     const DeduplicationKey& key = entries_[at].key;
-    if (key.digest == digest && !entries_[at].is_gap && key.accepted_at > time &&
-        (key.is_persistent || !must_be_persistent))
+    if (key.digest == digest && !entries_[at].is_gap && key.time > time && (key.is_persistent || !must_be_persistent))
       return &key;
     end = at;
   }
@@ -146,7 +145,7 @@ void KeyTable::expire_through(Position last) {
 
 void KeyTable::evict(std::size_t count, const Now& now) {
   for (; count > 0; --count) {
-    evictions_ = {evictions_.keys + 1, now.wall_s, now.instant_ms - oldest().accepted_at};
+    evictions_ = {evictions_.keys + 1, now.wall_s, oldest().is_deadline ? 0 : now.instant_ms - oldest().time};
     expire_oldest();
   }
 }

@@ -137,7 +137,7 @@ struct QueueMeta {
 
 // The deduplication keys of a queue, as recovery found them.
 struct RecoveredKeys {
-  std::vector<DeduplicationKey> keys = {};  // strictly ascending by position; `accepted_at` is a WallMs
+  std::vector<DeduplicationKey> keys = {};  // strictly ascending by position; `time` is a WallMs
   std::vector<Position> blocks = {};        // the first position of each block of keys in the store
   PositionRange in_wal = {};                // covers the keys that the WAL adds or forgets; `first` is 0 if none
 };

@@ -32,6 +32,11 @@ void StreamQueue::append(Enqueue& enqueue, const Now& now, QueueEffects& effects
   if (log_.ref().epoch > kLastEpochWithPositions) return confirms_.reject(enqueue);
   if (enqueue.is_numbered() && !confirms_.admit(enqueue, log_.track_senders(), log_.ref(), log_.is_durable(), effects))
     return;
+  // A stream cannot flag a second copy. A publisher without confirms would not learn of a nack, and lose its message.
+  if (enqueue.may_be_copy && enqueue.wants_confirm()) {
+    log_.track_senders().on_rejected(enqueue);
+    return confirms_.reject(enqueue);
+  }
   confirms_.accept(enqueue, log_.is_recorded());
   effects.count(&MessageCounts::publish);
   log_.append(std::move(enqueue.message), wal_bypass_for(enqueue), now, effects);

@@ -51,6 +51,8 @@ struct ChannelConsumer {
   bool awaits_owner = false;           // the owner is unreachable; the consumer is resubscribed when it returns
   bool pause_acked = false;            // the queue has confirmed the pause: no delivery is in transit
   bool window_update_due = false;      // is in Channel::due_consumers
+  bool is_at_limit = false;            // it gets no window update, because of is_at_unacked_limit()
+  bool starts_at_limit = false;        // it has subscribed at that limit, and is still paused
   bool is_announced = false;           // it has caused the event consumer.created, so its end causes one too
   std::uint32_t granted = 0;           // deliveries allowed in this turn of the shared limit
   std::uint32_t received = 0;          // deliveries received in this turn
@@ -117,7 +119,7 @@ enum class ChannelWait : std::uint8_t {
   queue_reply,    // of a queue, or of the session with a direct reply-to consumer
   backend_reply,  // of the backend that has the user's permissions
   commit,         // confirms of all publishes of a transaction
-  // A change in the cluster, after which the method runs again: the end of a queue for which Catalog::is_ending() is
+  // A change in the cluster, after which the method runs again: a verdict on a queue for which Catalog::is_ending() is
   // true, a new owner of a replicated queue, or definitions that are current again.
   cluster,
   // The session's next turn, to continue
@@ -153,6 +155,9 @@ enum class ProposalOutcome : std::uint8_t {
   changed,
 };
 
+// The check that precedes a purge or a deletion on another node; see request_removal().
+enum class OwnerProbe : std::uint8_t { none, sent, answered };
+
 // A method that arrived while the channel was waiting: its payload, or a publish with its content.
 using DeferredMethod = std::variant<std::string, std::unique_ptr<IncomingPublish>>;
 struct DeferredItem {
@@ -168,8 +173,9 @@ struct Channel {
   explicit Channel(ChannelRef channel_ref) : ref(channel_ref) {}
 
   ChannelRef ref;
-  bool closing = false;           // channel.close was sent; only close and close-ok are processed
-  bool is_close_waiting = false;  // see withhold_no_ack_deliveries()
+  bool closing = false;            // channel.close was sent; only close and close-ok are processed
+  bool is_close_waiting = false;   // see withhold_no_ack_deliveries()
+  bool has_failed_commit = false;  // a queue has rejected a publish, so the acks of the transaction were withheld
   ChannelMode mode = ChannelMode::plain;
   bool unflushed = false;      // is in SessionState::unflushed
   std::uint16_t prefetch = 0;  // for later consumers
@@ -177,6 +183,8 @@ struct Channel {
   // ---- the method in progress ----
   ChannelWait awaiting = ChannelWait::none;
   ProposalOutcome catalog_reply = ProposalOutcome::none;
+  OwnerProbe probe = OwnerProbe::none;
+  bool replaces_queue = false;     // `catalog_reply` is for the deletion that precedes a declaration
   PendingRequest pending_request;  // while awaiting == queue_reply
   amqp::MethodId method_id{0, 0};
   std::uint32_t deleted_message_count = 0;  // ready messages when the queue accepted its deletion
@@ -191,7 +199,7 @@ struct Channel {
   // ---- publishing ----
   ContentReader content;
   std::unique_ptr<InterruptedPublish> interrupted_publish;  // while awaiting == route
-  std::unique_ptr<RoutedPublish> routed_publish;            // while a publish waits for the end of one of its queues
+  std::uint32_t unplaced = 0;  // its publishes in ProvisionalRoutes that are in no queue yet
   UnconfirmedPublishes unconfirmed;
   std::unique_ptr<ChannelTransaction> transaction;
 
@@ -200,7 +208,6 @@ struct Channel {
   std::size_t consumer_bytes = 0;                  // the sum of their consumer_footprint_bytes()
   std::map<std::string, ConsumerId, std::less<>> consumer_tags;
   UnackedDeliveries unacked;
-  std::size_t stream_unacked_bytes = 0;     // as last reported by count_stream_deliveries()
   std::vector<ConsumerId> due_consumers;    // consumers with enough bytes for a window update
   std::vector<std::string> cancelled_tags;  // of consumers cancelled in this step
   std::uint64_t delivery_tag = 0;           // the last one used
@@ -220,8 +227,10 @@ struct Channel {
     return *partitions;
   }
   bool has_reply_tag(std::string_view tag) const { return reply_consumer && reply_consumer->tag == tag; }
-  // Whether the consumer must stay paused until the channel ends.
-  bool withholds_from(const ChannelConsumer& consumer) const { return is_close_waiting && consumer.no_ack; }
+  // Whether the consumer must stay paused, whatever the shared prefetch limit allows.
+  bool withholds_from(const ChannelConsumer& consumer) const {
+    return (is_close_waiting && consumer.no_ack) || consumer.starts_at_limit;
+  }
   // The consumer that the method in progress adds or cancels, and whose failure it handles.
   ConsumerId pending_consumer() const {
     return awaiting == ChannelWait::queue_reply ? pending_request.consumer : ConsumerId{};

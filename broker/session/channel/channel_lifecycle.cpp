@@ -30,10 +30,13 @@ std::string reply_text(amqp::ReplyCode code, std::string_view text) {
 
 std::optional<ProtocolError> ChannelLifecycle::open(const amqp::Frame& frame) {
   const std::size_t most = session_.channel_max;
+  const auto over_limit = [this](std::string reason) {
+    session_.is_over_limit = true;
+    return ProtocolError{ReplyCode::not_allowed, std::move(reason)};
+  };
   if (most != 0 && channels_.size() >= most)
-    return ProtocolError{ReplyCode::not_allowed,
-                         fmt::format("number of channels opened ({}) has reached the negotiated channel_max ({})",
-                                     channels_.size(), most)};
+    return over_limit(fmt::format("number of channels opened ({}) has reached the negotiated channel_max ({})",
+                                  channels_.size(), most));
   if (!frame.is(amqp::FrameType::method)) {
     amqp::ContentAssembler unopened;
     unopened.body({}, true);
@@ -42,8 +45,7 @@ std::optional<ProtocolError> ChannelLifecycle::open(const amqp::Frame& frame) {
   const amqp::MethodId id = amqp::method_id(frame.payload);
   if (id != amqp::ChannelOpen::id) return ProtocolError{ReplyCode::channel_error, "expected 'channel.open'", id};
   count_channels(session_, channels_.size(), context_);
-  if (std::optional<std::string> reason = check_channels(session_, context_))
-    return ProtocolError{ReplyCode::not_allowed, *std::move(reason)};
+  if (std::optional<std::string> reason = check_channels(session_, context_)) return over_limit(*std::move(reason));
   ++context_.counts.churn().channel_created;
   auto opened = std::make_unique<Channel>(ChannelRef{++session_.channels_opened, frame.channel});
   opened->opened_in = context_.counts.interval();
@@ -57,6 +59,11 @@ std::optional<ProtocolError> ChannelLifecycle::open(const amqp::Frame& frame) {
 std::optional<ProtocolError> ChannelLifecycle::close(Channel& channel, bool connection_ends) {
   MethodContext ctx{session_, channel, context_};
   channel.method_id = amqp::ChannelClose::id;
+  if (channel.unplaced != 0 && !session_.is_closed_by_broker) {
+    channel.awaiting = ChannelWait::cluster;
+    withhold_no_ack_deliveries(ctx);
+    return {};
+  }
   if (cancel_auto_delete_consumers(ctx, !connection_ends)) return {};
   Ring<DeferredItem> later;
   if (!connection_ends) later = std::move(channel.deferred);

@@ -84,7 +84,8 @@ class Channels {
   bool idle() const {
     bool idle = true;
     for_each([&](const Channel& channel) {
-      idle &= channel.closing || (channel.awaiting == ChannelWait::none && channel.deferred.empty());
+      idle &= channel.closing ||
+              (channel.awaiting == ChannelWait::none && channel.deferred.empty() && channel.unplaced == 0);
     });
     return idle;
   }

@@ -7,6 +7,7 @@
 #include "broker/session/channel/partitioned_consumers.hpp"
 #include "broker/session/channel/stream_consumers.hpp"
 #include "broker/session/checks/client_limits.hpp"
+#include "broker/session/checks/held_memory.hpp"
 #include "broker/session/checks/route_targets.hpp"
 #include "broker/session/client_events.hpp"
 #include "broker/session/methods/handlers.hpp"
@@ -30,6 +31,10 @@ void reset_consumer(MethodContext& ctx, ChannelConsumer& consumer, const QueueDe
   consumer.handle = {};
   consumer.awaits_owner = false;
   consumer.unreported_bytes = 0;
+  // Each subscription has a full window, so further ones would get around the limit.
+  consumer.starts_at_limit =
+      !consumer.no_ack && !consumer.stream && is_at_unacked_limit(ctx.session, ctx.channel, ctx.step);
+  if (consumer.starts_at_limit) ctx.request_window_update(consumer);
 }
 
 Consume consume_request(const MethodContext& ctx, const ChannelConsumer& consumer) {

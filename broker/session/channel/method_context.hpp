@@ -73,6 +73,22 @@ struct MethodContext {
     session.vhost_traffic->messages.now.*counter += number;
   }
 
+  void add_unacked(const UnackedDelivery& delivery) {
+    channel.unacked.add(delivery);
+    ++session.unacked;
+  }
+  void mark_acked(UnackedDelivery& delivery) {
+    channel.unacked.mark_acked(delivery);
+    --session.unacked;
+  }
+
+  // Lets the end of the step decide whether the consumer gets more deliveries.
+  void request_window_update(ChannelConsumer& consumer) {
+    if (std::exchange(consumer.window_update_due, true)) return;
+    channel.due_consumers.push_back(consumer.id);
+    mark_unflushed();
+  }
+
   RouteBasis route_basis() const { return step.catalog.route_basis(step.now.instant_ms); }
 
   // Call when the client has published, got a confirm, settled a message or changed a definition.

@@ -36,7 +36,7 @@ struct PublishExtras {
 // The route of the last publish with the same arguments. It holds as long as the catalog is the same.
 struct CachedRoute {
   CatalogVersion catalog_version;
-  Instant checked_until = kNever;  // then remote grants expire, or an empty route may be out of date
+  Instant checked_until = kNever;  // then remote grants expire
   ExchangeId checked_exchange;     // the user may write to it, also with other arguments
   RouteTargets targets;
   Tracked<MessageCounts>* exchange_counts = nullptr;  // null: no route is cached
@@ -47,7 +47,9 @@ struct IncomingPublish {
   ByteBuffer arguments;  // of basic.publish; `method` points into it
   amqp::BasicPublish method;
   MessageBuilder builder;  // empty if the body is too large
-  MessageRef held;         // replaces `builder` while an unroutable message waits for current definitions
+  MessageRef held;         // replaces `builder` while the message waits for room in ProvisionalRoutes
+  // Set if the definitions were stale when the search for its route began; see RoutingExtras::choices.
+  std::optional<std::vector<ExchangeId>> choices;
   std::uint64_t body_bytes = 0;
   std::size_t incomplete_bytes = 0;  // memory of the message until its last byte arrives; then 0
   std::unique_ptr<PublishExtras> extras;
@@ -65,15 +67,6 @@ struct InterruptedPublish {
   MessageRef message;
   amqp::PropertiesView properties;
   std::unique_ptr<RouteWalk> walk;
-};
-
-// A publish that has its route, and waits before it is sent.
-struct RoutedPublish {
-  MessageRef message;
-  MessageRef for_delays;  // the message with its BCC keys, for the delayed exchanges among `queues`; may be null
-  ExchangeId exchange;
-  std::vector<QueueRef> queues;
-  bool is_mandatory = false;
 };
 
 }  // namespace warren::broker::session

@@ -71,31 +71,7 @@ bool accept_stream_delivery(MethodContext& ctx, ChannelConsumer& consumer, const
 }
 
 std::size_t reserved_stream_bytes(std::uint16_t prefetch) {
-  return 2 * std::min<std::size_t>(prefetch, kReservedDeliveriesMax) * sizeof(UnackedDelivery);
-}
-
-void count_stream_deliveries(MethodContext& ctx) {
-  const UnackedDeliveries& unacked = ctx.channel.unacked;
-  const std::size_t bytes = unacked.size() > kReservedDeliveriesMax ? 2 * unacked.size() * sizeof(UnackedDelivery) : 0;
-  ctx.session.stream_unacked_bytes -= std::exchange(ctx.channel.stream_unacked_bytes, bytes);
-  ctx.session.stream_unacked_bytes += bytes;
-}
-
-bool must_stream_reader_wait(MethodContext& ctx) {
-  count_stream_deliveries(ctx);
-  if (ctx.channel.stream_unacked_bytes == 0) return false;
-  // When the vhost has used up its share, the connections that hold more than an equal part of it wait.
-  if (const ConnectionCounts* counts = ctx.step.connections) {
-    const ConnectionCounts::StreamRecords all = counts->local_stream_records(ctx.session.vhost);
-    const std::size_t share = ctx.step.settings.vhost_channel_bytes_max;
-    if (all.bytes > share && ctx.session.stream_unacked_bytes > share / all.connections) return true;
-  }
-  // One connection may take half of that share. During a memory alarm its limit shrinks to what one consumer with the
-  // largest prefetch count needs.
-  constexpr std::size_t kInAlarmBytesMax = 2 * 65'535 * sizeof(UnackedDelivery);
-  const bool is_memory_short = (ctx.step.alarms & kMemoryAlarm) != 0;
-  const std::size_t bytes_max = is_memory_short ? kInAlarmBytesMax : ctx.step.settings.vhost_channel_bytes_max / 2;
-  return ctx.session.stream_unacked_bytes > bytes_max;
+  return 2 * std::min<std::size_t>(prefetch, limits::kOrdinaryUnackedMax) * sizeof(UnackedDelivery);
 }
 
 }  // namespace warren::broker::session

@@ -27,16 +27,8 @@ bool accept_stream_start(StreamCursor& cursor, const ConsumeOk& accepted);
 // Returns whether the client gets the delivery.
 bool accept_stream_delivery(MethodContext& ctx, ChannelConsumer& consumer, const Delivery& delivery);
 
-// Counts the channel's unacked deliveries against the limit of its connection, if they are many. Any
-// number of consumers can read the same stream messages, so neither the stream's length nor an alarm bounds them.
-void count_stream_deliveries(MethodContext& ctx);
-// Counts as above, and returns whether the channel's stream consumers must get no further messages until it acks some.
-bool must_stream_reader_wait(MethodContext& ctx);
-
-// A stream can deliver its messages to any number of readers, so the records of this many unacked deliveries are
-// charged when a reader subscribes. Only a channel with more of them is counted and can be made to wait.
-inline constexpr std::size_t kReservedDeliveriesMax = 1024;
-// The memory to charge for a reader with this prefetch count.
+// The memory to charge for a reader with this prefetch count. A stream can deliver its messages to any number of
+// readers, and a reader cannot start paused. So the records of its first deliveries are charged when it subscribes.
 std::size_t reserved_stream_bytes(std::uint16_t prefetch);
 
 }  // namespace warren::broker::session

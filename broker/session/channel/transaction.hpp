@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 #include "base/ids.hpp"
@@ -10,6 +11,7 @@
 #include "broker/message.hpp"
 #include "broker/queue/queue_protocol.hpp"
 #include "broker/session/channel/unconfirmed.hpp"
+#include "broker/session/provisional_routes.hpp"
 
 namespace warren::broker::session {
 
@@ -22,6 +24,7 @@ struct BufferedPublish {
   std::vector<ExchangeId> history_exchanges = {};  // exchanges that store the message for later bindings
   bool is_returnable = false;                      // mandatory: returned at commit if no queue gets it
   RouteBasis route = {};
+  std::shared_ptr<ProvisionalRoute> provisional = {};  // null: `queues` is the final route
 
   // Cost of committing it, including the work of a queue. Its size counts, because all that a step commits becomes one
   // batch of the WAL.
@@ -45,6 +48,9 @@ struct ChannelTransaction {
   Ring<BufferedAck> acks;
   UnconfirmedPublishes unconfirmed;  // of the publishes being committed
   std::uint64_t open_bytes = 0;      // memory of the publishes for which tx.commit has not arrived
+  // The acks wait until the publishes are confirmed. That is so if one may be rejected after a failover or because it
+  // has no route, for the transaction would then lose its input. Otherwise acks and publishes share a write of the WAL.
+  bool defers_acks = false;
 };
 
 }  // namespace warren::broker::session

@@ -30,13 +30,21 @@ void UnconfirmedPublishes::complete(Entry& entry, std::uint64_t number) {
   completed_last_ = std::max(completed_last_, number);
 }
 
-void UnconfirmedPublishes::expect_from(NodeId node) {
+bool UnconfirmedPublishes::add_queues(std::uint64_t number, std::uint32_t queues, bool rejected, bool are_numbered) {
+  if (number < first_ || entries_[number - first_].state != State::open) return false;
+  Entry& entry = entries_[number - first_];
+  entry.pending_queues += queues;
+  entry.rejected |= rejected;
+  entry.is_numbered &= are_numbered;
+  return true;
+}
+
+void UnconfirmedPublishes::expect_from(NodeId node, std::uint64_t number) {
   while (!ranges_.empty() && (ranges_.front().last < first_ || !ranges_.front().node)) ranges_.pop_front();
-  const std::uint64_t number = first_ + entries_.size() - 1;
   for (std::size_t back = 1; back <= std::min(kRangesSearched, ranges_.size()); ++back) {
     NodePublishes& range = ranges_[ranges_.size() - back];
-    if (range.node != node || range.is_moved || range.last + 1 < number) continue;
-    range.last = number;
+    if (range.node != node || range.is_moved || range.last + 1 < number || number < range.first) continue;
+    range.last = std::max(range.last, number);
     return;
   }
   ranges_.push_back({node, number, number, false});

@@ -44,9 +44,13 @@ class UnconfirmedPublishes {
   }
 
   // The last publish went to queues on this other node, and is rejected if that node is lost before it is complete.
-  void expect_from(NodeId node);
+  void expect_from(NodeId node) { expect_from(node, first_ + entries_.size() - 1); }
   // The last publish is numbered for all its queues. The resender answers it, whichever node is lost.
   void expect_from_resender() { entries_[entries_.size() - 1].is_numbered = true; }
+  // An earlier publish goes to further queues. Returns false if it is not open any more. Otherwise expect_from() must
+  // follow for their nodes, unless `are_numbered`.
+  bool add_queues(std::uint64_t number, std::uint32_t queues, bool rejected, bool are_numbered);
+  void expect_from(NodeId node, std::uint64_t number);
   // A queue has moved, and its former owner forwards the publishes that were on their way. So the open publishes to
   // `from` now depend on `to` as well, and the loss of either node rejects them. `from` is none if the former owner is
   // this node, whose publishes have no ranges; then all open ones are affected.

@@ -76,9 +76,6 @@ void count_channels(SessionState& session, std::size_t channels, const SessionCo
   const std::size_t bytes = channel_bytes(session, channels);
   const std::size_t former_bytes = std::exchange(session.counted_channel_bytes, bytes);
   if (context.connections != nullptr) context.connections->change_channel_bytes(session.vhost, former_bytes, bytes);
-  const std::size_t former_stream_bytes = std::exchange(session.counted_stream_bytes, session.stream_unacked_bytes);
-  if (context.connections != nullptr)
-    context.connections->change_stream_bytes(session.vhost, former_stream_bytes, session.stream_unacked_bytes);
   if (channels == session.counted_channels) return;
   const std::size_t before = std::exchange(session.counted_channels, static_cast<std::uint32_t>(channels));
   if (context.connections != nullptr) context.connections->change_channels(session.account(), before, channels);

@@ -8,7 +8,8 @@ void resolve_targets(const Catalog& catalog, NodeId self, std::span<const QueueR
   targets.queues.clear();
   targets.remote_nodes.clear();
   targets.unavailable.clear();
-  targets.may_lack_queues = false;
+  targets.ending = 0;
+  targets.may_lack_queues = targets.has_numbered = false;
   targets.are_numbered = catalog.node_count() > 1;
   if (catalog.node_count() <= 1) {
     targets.queues.assign(route.begin(), route.end());
@@ -18,12 +19,20 @@ void resolve_targets(const Catalog& catalog, NodeId self, std::span<const QueueR
     const QueueDefinition* queue = catalog.queue(ref.id);
     // A queue that was deleted meanwhile counts as local: this node then answers for it.
     const NodeId owner = queue == nullptr ? self : queue->owner;
+    // This shard answers for such a queue (shard/routing/ending_queues.hpp).
+    if (queue != nullptr && catalog.is_ending(*queue) && !catalog.has_numbered_publishes(*queue)) {
+      targets.queues.push_back(ref);
+      ++targets.ending;
+      continue;
+    }
     if (!is_available(catalog, owner, self) && !catalog.is_awaited(*queue)) {
       targets.unavailable.push_back(ref);
       continue;
     }
     targets.queues.push_back(ref);
-    if (queue != nullptr && catalog.has_numbered_publishes(*queue)) continue;
+    const bool is_numbered = queue != nullptr && catalog.has_numbered_publishes(*queue);
+    targets.has_numbered |= is_numbered;
+    if (is_numbered) continue;
     targets.are_numbered = false;
     if (owner != self && !contains(targets.remote_nodes, owner)) targets.remote_nodes.push_back(owner);
   }

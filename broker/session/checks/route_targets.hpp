@@ -13,9 +13,13 @@ struct RouteTargets {
   std::vector<QueueRef> queues;
   std::vector<NodeId> remote_nodes;   // other nodes whose loss rejects a publish to them, each once
   std::vector<QueueRef> unavailable;  // the other queues of the route
+  std::size_t ending = 0;             // those of `queues` that have probably ended with their node
+  bool has_numbered = false;          // the publishes to any of `queues`
   bool are_numbered = false;          // the publishes to all of `queues`
   bool may_lack_queues = false;       // the route is empty, but this node's definitions may be out of date
 
+  // Whether a mandatory message must be returned.
+  bool is_unroutable() const { return queues.size() == ending; }
   // Whether a confirm would promise more than this node knows.
   bool must_reject() const { return !unavailable.empty() || may_lack_queues; }
 };

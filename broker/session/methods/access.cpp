@@ -82,9 +82,13 @@ bool is_operator(const SessionState& session) {
   return session.client.internal && session.client.link == LinkRole::none;
 }
 
+// A removal must not wait, or it could take effect long after its client has given up.
+bool is_removal(amqp::MethodId method) { return method == amqp::QueuePurge::id || method == amqp::QueueDelete::id; }
+
 bool can_use_node(const MethodContext& ctx, NodeId node) {
   const SessionState& session = ctx.session;
-  if (is_operator(session)) return node == session.self.node || ctx.step.catalog.node_reachable(node);
+  if (is_operator(session) || is_removal(ctx.channel.method_id))
+    return node == session.self.node || ctx.step.catalog.node_reachable(node);
   return is_available(ctx.step.catalog, node, session.self.node);
 }
 
@@ -212,13 +216,10 @@ ClientError owner_down_error(const MethodContext& ctx, const QueueDefinition& qu
 }
 
 bool must_await_cluster(const MethodContext& ctx, const ClientError& error) {
-  if (is_operator(ctx.session) || !ctx.session.may_wait_for_cluster) return false;
+  if (is_operator(ctx.session) || ctx.session.is_closed_by_broker) return false;
   if (error.cause == ClientError::Cause::unknown_name)
     return ctx.step.catalog.standing().must_await(Activity::route, ctx.step.now.instant_ms);
-  // A removal must not take effect long after its client has given up.
-  const amqp::MethodId method = ctx.channel.method_id;
-  return error.cause == ClientError::Cause::owner_awaited && method != amqp::QueuePurge::id &&
-         method != amqp::QueueDelete::id;
+  return error.cause == ClientError::Cause::owner_awaited && !is_removal(ctx.channel.method_id);
 }
 
 Result<const QueueDefinition*, ClientError> find_deletable_queue(const MethodContext& ctx, std::string_view name) {

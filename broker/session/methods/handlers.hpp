@@ -45,8 +45,8 @@ MethodError on(MethodContext& ctx, const amqp::TxRollback& method);
 MethodError on_publish(MethodContext& ctx, std::unique_ptr<IncomingPublish>& incoming);
 // Continues the publish that waits for the session's next turn.
 MethodError resume_publish(MethodContext& ctx);
-// Sends Channel::routed_publish, or lets it wait again.
-void resume_routed_publish(MethodContext& ctx);
+// Sends a publish of this channel to its new queues, and answers it if its route is final.
+void on_rerouted(MethodContext& ctx, const Rerouted& rerouted);
 MethodError resume_commit(MethodContext& ctx);
 // Continues an ack, nack or recover of more deliveries than one step can process (Channel::multiple_ack).
 MethodError continue_ack(MethodContext& ctx);
@@ -113,7 +113,8 @@ void abandon_channel(MethodContext& ctx);
 // Replies to tx.commit once all its publishes are confirmed or rejected. Fails if a queue has rejected one of them.
 MethodError finish_commit(MethodContext& ctx);
 
-// The channel ends during a commit: processes the remaining acks, and passes the remaining publishes to the shard.
+// The channel ends during a commit: processes the remaining acks unless they are deferred, and passes the remaining
+// publishes to the shard.
 void detach_commit(MethodContext& ctx);
 // Drops buffered publishes, and makes deliveries with a buffered ack unacked again. Requires: the channel has a
 // transaction.
@@ -129,6 +130,11 @@ bool send_window_updates(MethodContext& ctx);
 inline Get get_request(const MethodContext& ctx, const QueueDefinition& queue, bool no_ack) {
   return {ctx.session.self, ctx.channel.ref, no_ack && queue.mirrors.empty()};
 }
+
+// Sends a purge or a deletion to the queue, but first waits until its node answers a harmless probe. A request that
+// waited in the network could take effect long after its client has left, and remove messages that were confirmed
+// meanwhile. The handler runs again when the probe is answered, or the node is missing.
+void request_removal(MethodContext& ctx, const QueueDefinition& queue, QueueCommand request);
 
 // Executes the acks that a transaction has buffered.
 void ack_buffered(MethodContext& ctx, const BufferedAck& buffered);
@@ -151,8 +157,13 @@ void write_confirms(MethodContext& ctx);
 // Sends basic.return with the content, after the confirms of earlier publishes.
 void return_unroutable(MethodContext& ctx, const MessageRef& message);
 
-// Returns the sequence number of a publish that waits for these targets.
-std::uint64_t expect_confirms(MethodContext& ctx, UnconfirmedPublishes& confirms, const RouteTargets& targets);
+// Returns the sequence number of a publish that waits for these targets. `is_withheld`: it also waits for its final
+// route.
+std::uint64_t expect_confirms(MethodContext& ctx, UnconfirmedPublishes& confirms, const RouteTargets& targets,
+                              bool is_withheld = false);
+
+// Leaves a publish of this channel to the shard, to be routed again.
+void keep_provisional(MethodContext& ctx, ProvisionalRoute route);
 
 // Sends the message to the queues. Sequence 0: no confirm is requested.
 void enqueue(MethodContext& ctx, MessageRef message, std::span<const QueueRef> queues, std::uint64_t sequence,

@@ -86,7 +86,7 @@ void ack_one(MethodContext& ctx, AckRange& run, UnackedDelivery& entry) {
     run.add(entry);
     if (entry.consumer) --ctx.channel.shared_prefetch.used;
   }
-  ctx.channel.unacked.mark_acked(entry);
+  ctx.mark_acked(entry);
 }
 
 // Requeues some deliveries up to the tag, and returns whether none is left. A queue may redeliver between two commands,
@@ -134,6 +134,12 @@ MethodError ack_deliveries(MethodContext& ctx, std::uint64_t tag, bool multiple,
     buffer_acks(ctx, tag, multiple, outcome, cause);
     return {};
   }
+  // The client may have published the result of this message, which is in no queue yet. If the broker is
+  // closing the connection, the message is requeued instead.
+  if (channel.unplaced != 0 && outcome != AckOutcome::requeued) [[unlikely]] {
+    if (!ctx.session.is_closed_by_broker) channel.awaiting = ChannelWait::cluster;
+    return {};
+  }
   if (multiple) return ack_up_to(ctx, tag, outcome);
   {
     AckRange run(ctx, outcome, cause);
@@ -142,6 +148,14 @@ MethodError ack_deliveries(MethodContext& ctx, std::uint64_t tag, bool multiple,
   channel.unacked.remove_acked();
   update_pauses(ctx);
   return {};
+}
+
+// Shovels and links end when they are moved, stopped or reconnected, whatever their messages are.
+RequeueCause cause_of_end(const MethodContext& ctx) {
+  const bool is_by_broker =
+      ctx.session.is_closed_by_broker || ctx.session.client.link != LinkRole::none || ctx.channel.has_failed_commit;
+  const bool is_understood = ctx.step.catalog.feature_level() >= kUncountedRequeues.level;
+  return is_by_broker && is_understood ? RequeueCause::broker : RequeueCause::channel_end;
 }
 
 MethodError recover(MethodContext& ctx, bool requeue) {
@@ -173,7 +187,7 @@ void requeue_all(MethodContext& ctx) {
   // this channel, and all of these are to be requeued.
   constexpr Position kStepMax = 16;
   {
-    AckRange run(ctx, AckOutcome::requeued, RequeueCause::channel_end, kStepMax);
+    AckRange run(ctx, AckOutcome::requeued, cause_of_end(ctx), kStepMax);
     ctx.channel.unacked.for_each_ackable(0, [&](UnackedDelivery& entry) { ack_one(ctx, run, entry); });
   }
   ctx.channel.unacked.remove_acked();

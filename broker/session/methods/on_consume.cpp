@@ -14,6 +14,7 @@
 #include "broker/session/channel/partitioned_consumers.hpp"
 #include "broker/session/channel/stream_consumers.hpp"
 #include "broker/session/checks/client_limits.hpp"
+#include "broker/session/checks/held_memory.hpp"
 #include "broker/session/client_events.hpp"
 #include "broker/session/methods/access.hpp"
 #include "broker/session/methods/handlers.hpp"
@@ -47,8 +48,10 @@ MethodError consume_direct_replies(MethodContext& ctx, const amqp::BasicConsume&
 MethodError check_new_consumer(MethodContext& ctx, const std::string& tag) {
   const Channel& channel = ctx.channel;
   const std::uint32_t most = ctx.step.settings.consumer_max_per_channel;
-  if (most != 0 && channel.consumer_count() >= most)
+  if (most != 0 && channel.consumer_count() >= most) {
+    ctx.session.is_over_limit = true;
     return method_error(ReplyCode::not_allowed, fmt::format("reached maximum ({}) of consumers per channel", most));
+  }
   if (ctx.find_consumer(tag) != nullptr || channel.has_reply_tag(tag))
     return method_error(ReplyCode::not_allowed, "attempt to reuse consumer tag '" + tag + "'");
   return {};
@@ -228,11 +231,12 @@ MethodError on(MethodContext& ctx, const amqp::BasicGet& method) {
   if (!queue) return queue.error();
   if (MethodError failure = refuse_for_stream(ctx, **queue, "basic.get")) return failure;
   if (MethodError failure = check_get(ctx, **queue)) return failure;
+  GetReply none;
+  // Waiting would hold up the acks that end the limit.
+  if (!method.no_ack && is_at_unacked_limit(ctx.session, ctx.channel, ctx.step)) return on_get_reply(ctx, none);
   expect_acks(ctx, **queue, 1);
-  if ((*queue)->is_partition()) {
-    GetReply none;
+  if ((*queue)->is_partition())
     return get_from_partitions(ctx, **queue, method.no_ack) ? MethodError() : on_get_reply(ctx, none);
-  }
   ctx.request(**queue, get_request(ctx, **queue, method.no_ack));
   return {};
 }
@@ -253,11 +257,11 @@ MethodError on_get_reply(MethodContext& ctx, GetReply& answer) {
   if (answer.redelivered) ctx.count(&MessageCounts::redeliver);
   const std::uint64_t tag = ++channel.delivery_tag;
   if (!method.no_ack)
-    channel.unacked.add({.tag = tag,
-                         .queue = answer.queue,
-                         .position = answer.position,
-                         .delivered_ms = ctx.step.now.instant_ms,
-                         .consumer = {}});
+    ctx.add_unacked({.tag = tag,
+                     .queue = answer.queue,
+                     .position = answer.position,
+                     .delivered_ms = ctx.step.now.instant_ms,
+                     .consumer = {}});
   ctx.reply(amqp::BasicGetOk{.delivery_tag = tag,
                              .redelivered = answer.redelivered,
                              .exchange = answer.message->exchange(),

@@ -32,6 +32,12 @@ const QueueDefinition* find_unreachable(const MethodContext& ctx, QueueId id, co
   return owner != nullptr && (owner->running || owner->may_return) ? queue : nullptr;
 }
 
+// Whether the consumers of a queue without a reachable owner must learn that it has probably crashed. Their
+// cancellation would let an auto-delete queue delete itself, if its node turns out to run.
+bool has_probably_crashed(const MethodContext& ctx, const QueueDefinition& queue) {
+  return ctx.step.catalog.peer(queue.owner).seems_gone && !queue.auto_delete;
+}
+
 bool has_new_epoch(const MethodContext& ctx, const QueueRef& ref) {
   const QueueDefinition* queue = ctx.step.catalog.queue(ref.id);
   return queue != nullptr && queue->ref != ref;
@@ -70,7 +76,8 @@ void update_consumers(MethodContext& ctx, const NodeLoss& lost, const IsAffected
     }
     const QueueDefinition* queue = find_available(ctx, consumer.queue.id, lost);
     const QueueDefinition* unreachable = find_unreachable(ctx, consumer.queue.id, lost);
-    if ((queue == nullptr && unreachable == nullptr) || consumer.cancel_on_failover)
+    const bool may_wait = unreachable != nullptr && !has_probably_crashed(ctx, *unreachable);
+    if ((queue == nullptr && !may_wait) || consumer.cancel_on_failover)
       cancel_consumer(ctx, id);
     else if (queue != nullptr)
       resubscribe(ctx, consumer, *queue);
@@ -190,7 +197,8 @@ MethodError retry_request(MethodContext& ctx, const NodeLoss& lost) {
   // The consumer that was to be cancelled has ended with its owner or its epoch, which is all that was wanted.
   if (channel.method_id == amqp::BasicCancel::id || channel.method_id == amqp::ChannelClose::id)
     return complete_as_deleted(ctx);
-  if (is_walking(channel)) return retry_method(ctx);
+  if (std::exchange(channel.probe, OwnerProbe::none) == OwnerProbe::sent || is_walking(channel))
+    return retry_method(ctx);
   const PendingRequest request = channel.pending_request;
   if (const QueueDefinition* queue = find_available(ctx, request.queue.id, lost)) {
     ChannelConsumer* consumer = channel.consumers.find(request.consumer);

@@ -122,6 +122,17 @@ void count_publish(MethodContext& ctx, const Message& message, std::size_t queue
   }
 }
 
+void buffer_publish(MethodContext& ctx, MessageRef message, const RouteTargets& targets, bool is_returnable) {
+  ChannelTransaction& transaction = *ctx.channel.transaction;
+  transaction.open_bytes +=
+      message->footprint_bytes() + sizeof(BufferedPublish) + targets.queues.size() * sizeof(QueueRef);
+  transaction.defers_acks |= targets.has_numbered;
+  // Which of the queues are available is decided at the commit.
+  std::vector<QueueRef> queues = targets.queues;
+  queues.insert(queues.end(), targets.unavailable.begin(), targets.unavailable.end());
+  transaction.publishes.push_back({std::move(message), std::move(queues), {}, is_returnable, ctx.route_basis()});
+}
+
 // Sends the message to its queues or buffers it for tx.commit, and handles confirms and returns.
 void dispatch(MethodContext& ctx, bool is_mandatory, MessageRef message, const RouteTargets& targets,
               Tracked<MessageCounts>& exchange, bool delivered_directly = false) {
@@ -134,19 +145,13 @@ void dispatch(MethodContext& ctx, bool is_mandatory, MessageRef message, const R
                 : has_other_route ? nullptr
                                   : &MessageCounts::drop_unroutable,
                 exchange);
-  if (channel.mode == ChannelMode::transactional) {
-    channel.transaction->open_bytes +=
-        message->footprint_bytes() + sizeof(BufferedPublish) + targets.queues.size() * sizeof(QueueRef);
-    // Which of the queues are available is decided at the commit.
-    std::vector<QueueRef> queues = targets.queues;
-    queues.insert(queues.end(), targets.unavailable.begin(), targets.unavailable.end());
-    channel.transaction->publishes.push_back(
-        {std::move(message), std::move(queues), {}, returnable, ctx.route_basis()});
-    return;
-  }
-  if (returnable && targets.queues.empty())
+  if (channel.mode == ChannelMode::transactional) return buffer_publish(ctx, std::move(message), targets, returnable);
+  if (returnable && targets.is_unroutable()) {
     return_unroutable(ctx, message);
-  else if (!targets.unavailable.empty() && channel.mode == ChannelMode::plain) [[unlikely]]
+    if (channel.mode == ChannelMode::confirming) channel.unconfirmed.add(0, targets.must_reject());
+    return ctx.mark_unflushed();
+  }
+  if (!targets.unavailable.empty() && channel.mode == ChannelMode::plain) [[unlikely]]
     enqueue(ctx, message, targets.unavailable, 0, {});  // the shard records the loss
   const std::uint64_t sequence =
       channel.mode == ChannelMode::confirming ? expect_confirms(ctx, channel.unconfirmed, targets) : 0;
@@ -157,7 +162,8 @@ void dispatch(MethodContext& ctx, bool is_mandatory, MessageRef message, const R
 bool matches_cached_route(const MethodContext& ctx, const IncomingPublish& publish) {
   const CachedRoute& cached = publish.cached_route;
   return cached.exchange_counts != nullptr && cached.catalog_version == ctx.step.catalog.version() && !publish.extras &&
-         publish.builder && ctx.step.now.instant_ms < cached.checked_until;
+         publish.builder && ctx.step.now.instant_ms < cached.checked_until &&
+         !ctx.step.catalog.standing().is_stale(ctx.step.now.instant_ms);
 }
 
 bool is_delayed(const Catalog& catalog, QueueRef ref) {
@@ -190,23 +196,10 @@ void replace_for_delays(MethodContext& ctx, const MessageRef& for_delays, const 
   std::erase_if(original.queues, needs_it);
   std::erase_if(delayed.queues, std::not_fn(needs_it));
   delayed.message = for_delays;
+  delayed.provisional.reset();
   (original.queues.empty() ? original : delayed).is_returnable = false;
   publishes.push_back(std::move(original));
   ctx.channel.transaction->open_bytes += for_delays->footprint_bytes() + sizeof(BufferedPublish);
-}
-
-// A queue that is about to be deleted would cause a nack, and the publisher would repeat the message for all other
-// queues. The message cannot be confirmed yet either, because the owner of that queue may turn out to run. In a
-// two-node cluster, the owner still counts as available, because nobody can mark it as down yet.
-bool must_await_queue_end(const MethodContext& ctx, const RouteTargets& targets) {
-  const Catalog& catalog = ctx.step.catalog;
-  if (catalog.peers().empty() || ctx.channel.mode != ChannelMode::confirming || !ctx.session.may_wait_for_cluster)
-    return false;
-  const auto is_ending = [&](const QueueRef& ref) {
-    const QueueDefinition* queue = catalog.queue(ref.id);
-    return queue != nullptr && catalog.is_ending(*queue);
-  };
-  return std::ranges::any_of(targets.unavailable, is_ending) || std::ranges::any_of(targets.queues, is_ending);
 }
 
 // Lets a publish wait for a change in the cluster. It is then checked and routed again.
@@ -215,29 +208,72 @@ void hold(MethodContext& ctx, std::unique_ptr<IncomingPublish> publish) {
   ctx.channel.awaiting = ChannelWait::cluster;
 }
 
-// Takes `incoming` if the message must wait, because a queue or binding that this node lacks may have been declared.
+// Whether the message may have queues that this node does not know.
+bool is_route_provisional(const MethodContext& ctx, const IncomingPublish& publish, std::span<const QueueRef> queues) {
+  const bool names_known_queue = publish.method.exchange.empty() && !publish.extras && !queues.empty();
+  return !names_known_queue &&
+         (publish.choices || ctx.step.catalog.standing().must_await(Activity::drop, ctx.step.now.instant_ms));
+}
+
+// Like dispatch(), for a message that is routed again later. `is_withheld`: its confirm waits for that.
+void dispatch_provisionally(MethodContext& ctx, IncomingPublish& publish, const MessageRef& message,
+                            std::span<const QueueRef> queues, bool is_withheld, Tracked<MessageCounts>& exchange) {
+  Channel& channel = ctx.channel;
+  const RouteTargets& targets = ctx.step.route_targets;
+  ProvisionalRoute route{.message = message,
+                         .extra_keys = publish.extras ? publish.extras->extra_keys : std::vector<std::string>(),
+                         .vhost = ctx.session.vhost_name,
+                         .publisher = ctx.session.self,
+                         .channel = channel.ref,
+                         .choices = publish.choices.value_or(std::vector<ExchangeId>()),
+                         .is_mandatory = publish.method.mandatory,
+                         .needs_wal = channel.mode == ChannelMode::transactional};
+  route.reach(queues, ctx.step.catalog);
+  count_publish(ctx, *message, targets.queues.size(), nullptr, exchange);
+  if (channel.mode == ChannelMode::transactional) {
+    buffer_publish(ctx, message, targets, false);
+    channel.transaction->publishes.back().provisional = std::make_shared<ProvisionalRoute>(std::move(route));
+    channel.transaction->defers_acks = true;
+    return;
+  }
+  std::uint64_t sequence = 0;
+  if (channel.mode == ChannelMode::confirming)
+    sequence = expect_confirms(ctx, channel.unconfirmed, targets, is_withheld);
+  else
+    enqueue(ctx, message, targets.unavailable, 0, {});  // the shard records the loss
+  enqueue(ctx, message, targets.queues, sequence, ctx.route_basis());
+  route.sequence = is_withheld ? sequence : 0;
+  keep_provisional(ctx, std::move(route));
+}
+
+// Takes `incoming` if the message must wait for room in ProvisionalRoutes.
 MethodError publish_to(MethodContext& ctx, std::unique_ptr<IncomingPublish>& incoming, const MessageRef& message,
                        std::span<const QueueRef> queues, ExchangeId exchange) {
   IncomingPublish& publish = *incoming;
-  RouteTargets& targets = ctx.step.route_targets;
-  resolve_targets(ctx.step.catalog, ctx.session.self.node, queues, targets);
-  if (queues.empty()) [[unlikely]] {
-    const Standing& standing = ctx.step.catalog.standing();
-    if (ctx.session.may_wait_for_cluster && standing.must_await(Activity::drop, ctx.step.now.instant_ms)) {
+  const Standing& standing = ctx.step.catalog.standing();
+  const bool is_withheld = ctx.channel.mode != ChannelMode::plain && (queues.empty() || withholds_confirms(standing));
+  bool is_provisional = is_route_provisional(ctx, publish, queues);
+  if (is_provisional && !ctx.step.provisional.has_room(is_withheld, queues.empty(),
+                                                       ctx.step.settings.provisional_bytes_max)) [[unlikely]] {
+    if (is_withheld && standing.must_await(Activity::drop, ctx.step.now.instant_ms)) {
+      if (ctx.session.is_closed_by_broker) return precondition_failed("this node's definitions may be out of date");
       publish.held = message;
       hold(ctx, std::move(incoming));
       return {};
     }
+    is_provisional = is_withheld;
+  }
+  RouteTargets& targets = ctx.step.route_targets;
+  resolve_targets(ctx.step.catalog, ctx.session.self.node, queues, targets);
+  if (queues.empty() && !is_provisional) [[unlikely]] {
     targets.may_lack_queues = !standing.allows(Activity::drop, ctx.step.now.instant_ms);
     if (targets.may_lack_queues && ctx.channel.mode == ChannelMode::transactional)
       return precondition_failed("the message reaches no queue, but this node's definitions may be out of date");
-    publish.cached_route.checked_until = std::min(publish.cached_route.checked_until, standing.current_until);
   }
   Tracked<MessageCounts>& counts = ctx.step.counts.exchange(exchange, ctx.step.catalog);
   const bool traced = is_traced(ctx);
-  const bool must_wait = must_await_queue_end(ctx, targets);
   const bool cacheable =
-      ctx.step.router.last_is_cacheable() && !publish.extras && !traced && !must_wait && !targets.may_lack_queues;
+      ctx.step.router.last_is_cacheable() && !publish.extras && !traced && !is_provisional && !targets.may_lack_queues;
   // An idle channel keeps its cached route. A long one saves little, compared with the work of its queues.
   constexpr std::size_t kCachedQueuesMax = 256;
   if (cacheable && queues.size() <= kCachedQueuesMax)
@@ -245,15 +281,12 @@ MethodError publish_to(MethodContext& ctx, std::unique_ptr<IncomingPublish>& inc
   else
     publish.cached_route.exchange_counts = nullptr;
   const MessageRef for_delays = form_for_delays(ctx.step.catalog, publish, *message, queues);
-  if (must_wait) [[unlikely]] {
-    ctx.channel.routed_publish = std::make_unique<RoutedPublish>(
-        RoutedPublish{message, for_delays, exchange, {queues.begin(), queues.end()}, publish.method.mandatory});
-    ctx.channel.awaiting = ChannelWait::cluster;
-  } else {
+  if (is_provisional) [[unlikely]]
+    dispatch_provisionally(ctx, publish, message, queues, is_withheld, counts);
+  else
     dispatch(ctx, publish.method.mandatory, message, targets, counts);
-    if (for_delays) replace_for_delays(ctx, for_delays, targets);
-  }
-  if (!cacheable) store_in_history(ctx, message, ctx.step.router.history_exchanges());
+  if (for_delays) replace_for_delays(ctx, for_delays, targets);
+  if (!cacheable && !is_provisional) store_in_history(ctx, message, ctx.step.router.history_exchanges());
   if (!traced) return {};
   std::vector<std::string_view> more_keys;
   if (publish.extras) more_keys.assign(publish.extras->extra_keys.begin(), publish.extras->extra_keys.end());
@@ -331,8 +364,11 @@ MethodError on_publish(MethodContext& ctx, std::unique_ptr<IncomingPublish>& inc
     return {};
   }
   Router& router = ctx.step.router;
-  const auto route =
-      router.route(*exchange, publish.method.routing_key, {more_keys, &properties}, ctx.step.rng, ctx.step.work);
+  publish.choices.reset();
+  if (ctx.step.catalog.standing().must_await(Activity::drop, ctx.step.now.instant_ms)) [[unlikely]]
+    publish.choices.emplace();
+  const RoutingExtras extras{more_keys, &properties, publish.choices ? &*publish.choices : nullptr};
+  const auto route = router.route(*exchange, publish.method.routing_key, extras, ctx.step.rng, ctx.step.work);
   if (route) return publish_to(ctx, incoming, message, *route, exchange->definition.id);
   ctx.channel.interrupted_publish = std::make_unique<InterruptedPublish>(
       InterruptedPublish{std::move(incoming), message, properties, router.take_interrupted()});
@@ -350,25 +386,38 @@ MethodError resume_publish(MethodContext& ctx) {
   return {};
 }
 
-void resume_routed_publish(MethodContext& ctx) {
-  const Catalog& catalog = ctx.step.catalog;
-  RoutedPublish& publish = *ctx.channel.routed_publish;
-  std::erase_if(publish.queues, [&](const QueueRef& ref) { return catalog.queue(ref.id) == nullptr; });
-  for (QueueRef& ref : publish.queues) ref = catalog.queue(ref.id)->ref;
-  RouteTargets& targets = ctx.step.route_targets;
-  resolve_buffered(catalog, ctx.session.self.node, *publish.message, publish.queues, targets);
-  if (must_await_queue_end(ctx, targets)) {
-    ctx.channel.awaiting = ChannelWait::cluster;
-    return;
-  }
-  dispatch(ctx, publish.is_mandatory, std::move(publish.message), targets,
-           ctx.step.counts.exchange(publish.exchange, catalog));
-  if (publish.for_delays) replace_for_delays(ctx, publish.for_delays, targets);
-  ctx.channel.routed_publish.reset();
+void keep_provisional(MethodContext& ctx, ProvisionalRoute route) {
+  if (route.reached.empty()) ++ctx.channel.unplaced;
+  ctx.step.provisional.add(std::move(route));
 }
 
-std::uint64_t expect_confirms(MethodContext& ctx, UnconfirmedPublishes& confirms, const RouteTargets& targets) {
-  const std::uint64_t sequence = confirms.add(static_cast<std::uint32_t>(targets.queues.size()), targets.must_reject());
+void on_rerouted(MethodContext& ctx, const Rerouted& rerouted) {
+  Channel& channel = ctx.channel;
+  const ProvisionalRoute& route = rerouted.route;
+  const RouteTargets& added = rerouted.added;
+  UnconfirmedPublishes& confirms = route.needs_wal ? channel.transaction->unconfirmed : channel.unconfirmed;
+  const auto count = static_cast<std::uint32_t>(added.queues.size());
+  const bool is_open =
+      route.sequence != 0 && confirms.add_queues(route.sequence, count, added.must_reject(), added.are_numbered);
+  if (is_open)
+    for (const NodeId node : added.remote_nodes) confirms.expect_from(node, route.sequence);
+  enqueue_added(rerouted, is_open ? route.sequence : 0, ctx.step);
+  if (count != 0) ctx.count(&MessageCounts::routed, count);
+  const bool is_unroutable = rerouted.is_final && route.reached.empty();
+  if (is_unroutable)
+    ctx.count(route.is_mandatory ? &MessageCounts::return_unroutable : &MessageCounts::drop_unroutable);
+  if (is_unroutable && route.is_mandatory) return_unroutable(ctx, route.message);
+  if (rerouted.was_unplaced && (rerouted.is_final || !route.reached.empty())) --channel.unplaced;
+  const bool may_lack_queues =
+      is_unroutable && !ctx.step.catalog.standing().allows(Activity::drop, ctx.step.now.instant_ms);
+  if (is_open && rerouted.is_final) confirms.on_confirm(route.sequence, route.sequence, may_lack_queues);
+  ctx.mark_unflushed();
+}
+
+std::uint64_t expect_confirms(MethodContext& ctx, UnconfirmedPublishes& confirms, const RouteTargets& targets,
+                              bool is_withheld) {
+  const auto answers = static_cast<std::uint32_t>(targets.queues.size()) + (is_withheld ? 1 : 0);
+  const std::uint64_t sequence = confirms.add(answers, targets.must_reject());
   for (const NodeId node : targets.remote_nodes) confirms.expect_from(node);
   if (targets.are_numbered) confirms.expect_from_resender();
   if (targets.queues.empty()) ctx.mark_unflushed();

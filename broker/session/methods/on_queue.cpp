@@ -56,6 +56,14 @@ ClientError refuse_deletion(const MethodContext& ctx, std::string_view name, std
   return precondition_failed(describe_queue(name, ctx.session.vhost_name) + ' ' + std::string(reason));
 }
 
+// Without a majority the proposal would wait, and could delete messages that other nodes confirm meanwhile.
+MethodError propose_deletion(MethodContext& ctx, const QueueDefinition& queue, std::uint64_t agreed_under) {
+  if (ctx.step.catalog.standing().reported == Situation::minority)
+    return refuse_deletion(ctx, queue.name, "cannot be deleted while no majority of the cluster is reachable");
+  ctx.propose(DeleteQueue{queue.ref.id, agreed_under});
+  return {};
+}
+
 // A deletion with conditions needs the agreement of every partition (decision 71). After its agreement, a partition
 // accepts a publish only when a veto is committed. So none is asked unless the deletion is likely to succeed: the
 // counts allow it, and the cluster can commit.
@@ -75,8 +83,7 @@ MethodError delete_partitioned(MethodContext& ctx, const amqp::QueueDelete& meth
   }
   const Delete request{ctx.session.self, ctx.channel.ref, method.if_unused, method.if_empty};
   const std::optional<std::uint64_t> agreed_under = has_condition ? collect_agreements(ctx, queue, request) : 0;
-  if (agreed_under) ctx.propose(DeleteQueue{queue.ref.id, *agreed_under});
-  return {};
+  return agreed_under ? propose_deletion(ctx, queue, *agreed_under) : MethodError();
 }
 
 // Declaring the direct reply-to queue checks whether its consumer exists.
@@ -141,6 +148,20 @@ MethodError declare_new(MethodContext& ctx, QueueDefinition wanted) {
   return {};
 }
 
+// The clients of a killed node connect to another one at once, and declare their transient queues again. Nothing proves
+// that the node has crashed, so only the queue that a client asks for is deleted. Returns whether the method waits.
+bool replace_ending_queue(MethodContext& ctx, const QueueDefinition& queue) {
+  const Catalog& catalog = ctx.step.catalog;
+  if (catalog.peer(queue.owner).seems_gone) {
+    ctx.channel.replaces_queue = true;
+    ctx.propose(DeleteQueue{queue.ref.id});
+    return true;
+  }
+  if (catalog.standing().is_majority_lost || ctx.session.is_closed_by_broker) return false;
+  ctx.channel.awaiting = ChannelWait::cluster;
+  return true;
+}
+
 // The name to declare: given, generated now, or generated at the first attempt.
 Result<std::string, ClientError> name_to_declare(MethodContext& ctx, const amqp::QueueDeclare& method) {
   Channel& channel = ctx.channel;
@@ -156,6 +177,18 @@ Result<std::string, ClientError> name_to_declare(MethodContext& ctx, const amqp:
 }
 
 }  // namespace
+
+// The probe asks for a reply consumer that cannot exist. Any version answers that at once, through the same lane.
+void request_removal(MethodContext& ctx, const QueueDefinition& queue, QueueCommand request) {
+  Channel& channel = ctx.channel;
+  const bool has_answered = std::exchange(channel.probe, OwnerProbe::none) == OwnerProbe::answered &&
+                            channel.pending_request.owner_node == queue.owner;
+  if (has_answered || queue.owner == ctx.session.self.node) return ctx.request(queue, std::move(request));
+  ctx.step.session_messages.push_back(
+      {{SessionId(), queue.owner, 0}, ReplyConsumerCheck{{}, 0, ctx.session.self, channel.ref, ctx.session.vhost}});
+  channel.probe = OwnerProbe::sent;
+  ctx.await_reply({queue.ref, queue.owner});
+}
 
 MethodError on(MethodContext& ctx, const amqp::QueueDeclare& method) {
   const SessionState& session = ctx.session;
@@ -176,6 +209,7 @@ MethodError on(MethodContext& ctx, const amqp::QueueDeclare& method) {
   if (!name) return name.error();
   if (MethodError failure = check_queue_permission(ctx, Permission::configure, *name)) return failure;
   QueueDefinition wanted = wanted_queue(ctx, method, *name);
+  if (std::exchange(ctx.channel.replaces_queue, false)) ctx.channel.catalog_reply = ProposalOutcome::none;
   const QueueDefinition* existing = ctx.step.catalog.find_queue(session.vhost, *name);
   if (existing == nullptr) {
     // This method created the queue, and another session has deleted it. If the queue existed before and is now gone,
@@ -186,11 +220,7 @@ MethodError on(MethodContext& ctx, const amqp::QueueDeclare& method) {
     }
     return declare_new(ctx, std::move(wanted));
   }
-  // The clients of a killed node connect to another one at once, and declare their transient queues again.
-  if (ctx.step.catalog.is_ending(*existing)) {
-    ctx.channel.awaiting = ChannelWait::cluster;
-    return {};
-  }
+  if (ctx.step.catalog.is_ending(*existing) && replace_ending_queue(ctx, *existing)) return {};
   if (MethodError failure = existing->has_members() ? MethodError() : check_owner_up(ctx, *existing)) return failure;
   if (MethodError failure = check_type_supported(*existing, session.vhost_name)) return failure;
   if (MethodError failure = check_equivalence(*existing, wanted, session.vhost_name,
@@ -222,6 +252,10 @@ MethodError on_inspect_reply(MethodContext& ctx, const InspectReply& counted) {
 }
 
 MethodError on_reply_consumer_status(MethodContext& ctx, const ReplyConsumerStatus& answer) {
+  if (ctx.channel.probe == OwnerProbe::sent) {
+    ctx.channel.probe = OwnerProbe::answered;
+    return retry_method(ctx);
+  }
   amqp::QueueDeclare method;
   amqp::decode(amqp::method_arguments(ctx.channel.method_payload), method);
   const std::string name = clean_name(method.queue);
@@ -298,7 +332,7 @@ MethodError on(MethodContext& ctx, const amqp::QueuePurge& method) {
   if (!queue) return queue.error();
   if (MethodError failure = refuse_for_stream(ctx, **queue, "queue.purge")) return failure;
   if (!(*queue)->is_partition()) {
-    ctx.request(**queue, Purge{ctx.session.self, ctx.channel.ref});
+    request_removal(ctx, **queue, Purge{ctx.session.self, ctx.channel.ref});
     return MethodError();
   }
   if (MethodError failure = check_all_owners_up(ctx, **queue)) return failure;
@@ -338,16 +372,17 @@ MethodError on(MethodContext& ctx, const amqp::QueueDelete& method) {
     if (!ctx.awaits_other_shards() && !method.nowait) ctx.reply(amqp::QueueDeleteOk{});
     return {};
   }
-  if (lacks_owner(ctx, existing) && !method.if_unused && !method.if_empty) {
+  const bool has_crashed = !existing->durable && ctx.step.catalog.peer(existing->owner).seems_gone;
+  if ((lacks_owner(ctx, existing) || has_crashed) && !method.if_unused && !method.if_empty) {
     channel.deleted_message_count = 0;
-    ctx.propose(DeleteQueue{existing->ref.id});
-    return {};
+    return propose_deletion(ctx, *existing, 0);
   }
   Result<const QueueDefinition*, ClientError> queue = find_deletable_queue(ctx, *name);
   if (!queue) return queue.error();
   if ((*queue)->is_partition()) return delete_partitioned(ctx, method, **queue);
-  ctx.request(**queue, Delete{ctx.session.self, channel.ref, method.if_unused, method.if_empty,
-                              std::string(ctx.session.user())});
+  request_removal(
+      ctx, **queue,
+      Delete{ctx.session.self, channel.ref, method.if_unused, method.if_empty, std::string(ctx.session.user())});
   return {};
 }
 

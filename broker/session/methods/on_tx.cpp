@@ -32,11 +32,28 @@ void publish_buffered(MethodContext& ctx, BufferedPublish publish) {
   RouteTargets& targets = ctx.step.route_targets;
   resolve_buffered(ctx.step.catalog, ctx.session.self.node, *publish.message, publish.queues, targets);
   reject_missing_queues(ctx.step.catalog, publish, targets);
-  if (publish.is_returnable && targets.queues.empty()) return_unroutable(ctx, publish.message);
+  ChannelTransaction& transaction = *ctx.channel.transaction;
+  transaction.defers_acks |= targets.has_numbered;
+  if (publish.is_returnable && targets.is_unroutable()) {
+    return_unroutable(ctx, publish.message);
+    targets.queues.clear();
+  }
   for (const ExchangeId exchange : publish.history_exchanges)
     ctx.step.history.push_back({exchange, publish.message, ctx.session.self});
-  const std::uint64_t sequence = expect_confirms(ctx, ctx.channel.transaction->unconfirmed, targets);
+  const bool is_withheld =
+      publish.provisional && (publish.provisional->reached.empty() || withholds_confirms(ctx.step.catalog.standing()));
+  const std::uint64_t sequence = expect_confirms(ctx, transaction.unconfirmed, targets, is_withheld);
   enqueue(ctx, std::move(publish.message), targets.queues, sequence, publish.route);
+  if (!publish.provisional) return;
+  publish.provisional->sequence = is_withheld ? sequence : 0;
+  keep_provisional(ctx, std::move(*publish.provisional));
+}
+
+// Returns false if some are left for the next turn.
+bool send_buffered_acks(MethodContext& ctx) {
+  Ring<BufferedAck>& acks = ctx.channel.transaction->acks;
+  while (!acks.empty() && !ctx.step.work.spent()) ack_buffered(ctx, acks.pop_front());
+  return acks.empty();
 }
 
 }  // namespace
@@ -54,6 +71,8 @@ MethodError on(MethodContext& ctx, const amqp::TxSelect&) {
 MethodError on(MethodContext& ctx, const amqp::TxCommit&) {
   if (MethodError failure = check_transactional(ctx)) return failure;
   ctx.channel.transaction->open_bytes = 0;
+  // These were published before the channel selected transactions.
+  ctx.channel.transaction->defers_acks |= ctx.channel.unplaced != 0;
   return resume_commit(ctx);
 }
 
@@ -61,8 +80,7 @@ MethodError resume_commit(MethodContext& ctx) {
   ChannelTransaction& transaction = *ctx.channel.transaction;
   const WorkBudget& work = ctx.step.work;
   while (!transaction.publishes.empty() && !work.spent()) publish_buffered(ctx, transaction.publishes.pop_front());
-  while (!transaction.acks.empty() && !work.spent()) ack_buffered(ctx, transaction.acks.pop_front());
-  if (!transaction.publishes.empty() || !transaction.acks.empty()) {
+  if (!transaction.publishes.empty() || (!transaction.defers_acks && !send_buffered_acks(ctx))) {
     ctx.await_turn(ChannelWait::commit_rest);
     return {};
   }
@@ -73,7 +91,7 @@ MethodError resume_commit(MethodContext& ctx) {
 
 void detach_commit(MethodContext& ctx) {
   ChannelTransaction& transaction = *ctx.channel.transaction;
-  while (!transaction.acks.empty()) ack_buffered(ctx, transaction.acks.pop_front());
+  while (!transaction.defers_acks && !transaction.acks.empty()) ack_buffered(ctx, transaction.acks.pop_front());
   if (transaction.publishes.empty()) return;
   ctx.step.unfinished_commits.push_back({ctx.session.self, ctx.channel.ref, std::move(transaction.publishes)});
 }
@@ -98,11 +116,17 @@ MethodError on(MethodContext& ctx, const amqp::TxRollback&) {
 
 MethodError finish_commit(MethodContext& ctx) {
   ChannelTransaction& transaction = *ctx.channel.transaction;
-  if (transaction.unconfirmed.open() != 0) return {};
+  if (transaction.unconfirmed.open() != 0 || ctx.channel.unplaced != 0) return {};
   const bool rejected = transaction.unconfirmed.has_rejected();
   transaction.unconfirmed = UnconfirmedPublishes();
   ctx.channel.awaiting = ChannelWait::none;
+  ctx.channel.has_failed_commit = rejected && transaction.defers_acks;
   if (rejected) return method_error(ReplyCode::precondition_failed, "partial tx completion");
+  transaction.defers_acks = false;
+  if (!send_buffered_acks(ctx)) {
+    ctx.await_turn(ChannelWait::commit_rest);
+    return {};
+  }
   ctx.reply(amqp::TxCommitOk{});
   return {};
 }

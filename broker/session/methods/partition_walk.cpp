@@ -29,11 +29,14 @@ bool ask(MethodContext& ctx, const QueueDefinition& first, std::size_t number, c
   // A silent partition must not hold up the use of the other ones. Only a purge and a deletion need them all.
   const bool is_silent =
       partition->owner != ctx.session.self.node && !ctx.step.catalog.node_reachable(partition->owner);
-  const amqp::MethodId method = ctx.channel.method_id;
-  if (is_silent && method != amqp::QueuePurge::id && !std::holds_alternative<Delete>(request)) return false;
+  const bool is_removal = std::holds_alternative<Purge>(request) || std::holds_alternative<Delete>(request);
+  if (is_silent && !is_removal) return false;
   ctx.channel.partitions->walk->asked = number;
   ctx.channel.partitions->walk->asked_queue = partition->ref.id;
-  ctx.request(*partition, request);
+  if (is_removal)
+    request_removal(ctx, *partition, request);
+  else
+    ctx.request(*partition, request);
   return true;
 }
 

@@ -8,7 +8,7 @@
 #include "amqp/frame_writer.hpp"
 #include "amqp/properties.hpp"
 #include "broker/session/channel/partitioned_consumers.hpp"
-#include "broker/session/channel/stream_consumers.hpp"
+#include "broker/session/checks/held_memory.hpp"
 #include "broker/session/client_events.hpp"
 #include "broker/session/methods/handlers.hpp"
 #include "broker/session/methods/names.hpp"
@@ -64,12 +64,12 @@ std::string_view delivered_properties(MethodContext& ctx, const Message& message
 void write_delivery(MethodContext& ctx, ChannelConsumer& consumer, const Delivery& delivery) {
   Channel& channel = ctx.channel;
   if (!consumer.no_ack)
-    channel.unacked.add({.tag = channel.delivery_tag + 1,
-                         .queue = delivery.queue,
-                         .position = delivery.position,
-                         .delivered_ms = ctx.step.now.instant_ms,
-                         .consumer = consumer.id,
-                         .ack_limit_ms = consumer.ack_limit_ms});
+    ctx.add_unacked({.tag = channel.delivery_tag + 1,
+                     .queue = delivery.queue,
+                     .position = delivery.position,
+                     .delivered_ms = ctx.step.now.instant_ms,
+                     .consumer = consumer.id,
+                     .ack_limit_ms = consumer.ack_limit_ms});
   ctx.count(consumer.no_ack ? &MessageCounts::deliver_no_ack : &MessageCounts::deliver);
   if (consumer.no_ack) ctx.note_use();
   if (delivery.redelivered) ctx.count(&MessageCounts::redeliver);
@@ -82,11 +82,8 @@ void write_delivery(MethodContext& ctx, ChannelConsumer& consumer, const Deliver
   if (is_traced(ctx)) [[unlikely]]
     trace_delivery(ctx, message, delivery.queue.id, delivery.redelivered);
   consumer.unreported_bytes += delivery_window_bytes(message);
-  const bool needs_update = consumer.unreported_bytes >= kWindowUpdateBytesMin || has_long_properties(message);
-  if (!needs_update || consumer.window_update_due) return;
-  consumer.window_update_due = true;
-  channel.due_consumers.push_back(consumer.id);
-  ctx.mark_unflushed();
+  if (consumer.unreported_bytes >= kWindowUpdateBytesMin || has_long_properties(message))
+    ctx.request_window_update(consumer);
 }
 
 void on_direct_reply(MethodContext& ctx, DirectReply& reply) {
@@ -126,22 +123,23 @@ void write_confirms(MethodContext& ctx) {
 
 bool send_window_updates(MethodContext& ctx) {
   Channel& channel = ctx.channel;
-  if (channel.stream_unacked_bytes != 0) [[unlikely]]
-    count_stream_deliveries(ctx);
-  if (channel.due_consumers.empty()) return channel.stream_unacked_bytes == 0;
+  if (channel.due_consumers.empty()) return true;
   if (ctx.session.pending_output_bytes() >= limits::kOutputHighWaterBytes) return false;
+  const bool is_at_limit = is_at_unacked_limit(ctx.session, channel, ctx.step);
   std::erase_if(channel.due_consumers, [&](ConsumerId id) {
     ChannelConsumer* consumer = channel.consumers.find(id);
     if (consumer == nullptr) return true;
-    if (consumer->stream && must_stream_reader_wait(ctx)) return false;
+    consumer->is_at_limit = is_at_limit && !consumer->no_ack;
+    if (consumer->is_at_limit || (consumer->starts_at_limit && !consumer->handle)) return false;
     consumer->window_update_due = false;
+    if (std::exchange(consumer->starts_at_limit, false) && !consumer->paused)
+      ctx.send(consumer->queue, Pause{consumer->handle, false});
     // With no bytes, the consumer has resubscribed since, and has a full window.
     if (consumer->unreported_bytes != 0)
       ctx.send(consumer->queue, WindowUpdate{consumer->handle, std::exchange(consumer->unreported_bytes, 0)});
     return true;
   });
-  // A channel whose stream deliveries are counted stays unflushed, so that its acks lower the count.
-  return channel.due_consumers.empty() && channel.stream_unacked_bytes == 0;
+  return channel.due_consumers.empty();
 }
 
 ClientError consumer_timeout_error(ChannelNumber channel, std::int64_t timeout_ms) {
@@ -169,7 +167,6 @@ void abandon_channel(MethodContext& ctx) {
   ctx.step.work.spend(kCancelUnits * channel.consumers.size());
   constexpr std::size_t kFreedAtOnceMax = 1000;
   ctx.session.consumer_bytes -= std::exchange(channel.consumer_bytes, 0);
-  ctx.session.stream_unacked_bytes -= std::exchange(channel.stream_unacked_bytes, 0);
   EndedConsumers ended{std::exchange(channel.consumers, {}), std::exchange(channel.consumer_tags, {})};
   if (ended.tags.size() > kFreedAtOnceMax) ctx.step.ended_consumers.push_back(std::move(ended));
   channel.shared_prefetch.waiting_consumers.clear();
@@ -183,7 +180,8 @@ void abandon_channel(MethodContext& ctx) {
   for (std::size_t i = 0; i < channel.deferred.size(); ++i) ctx.session.deferred_bytes -= channel.deferred[i].bytes;
   channel.deferred.clear();
   channel.interrupted_publish.reset();
-  channel.routed_publish.reset();
+  channel.unplaced = 0;
+  channel.probe = OwnerProbe::none;
   channel.awaiting = ChannelWait::none;
 }
 

@@ -85,6 +85,7 @@ struct IsAwaited {
 MethodError start_method(MethodContext& ctx, std::string_view payload) {
   ctx.channel.method_id = amqp::method_id(payload);
   ctx.channel.catalog_reply = ProposalOutcome::none;
+  ctx.channel.probe = OwnerProbe::none;
   ctx.channel.generated_name.clear();
   if (ChannelPartitions* partitions = ctx.channel.partitions.get()) {
     partitions->walk.reset();
@@ -118,7 +119,7 @@ bool takes_late_reply(const Channel& channel, const QueueEvent& event) {
 }
 
 bool is_awaited(const Channel& channel, const QueueEvent& event) {
-  if (channel.awaiting != ChannelWait::queue_reply) return false;
+  if (channel.awaiting != ChannelWait::queue_reply || channel.probe == OwnerProbe::sent) return false;
   return std::visit(IsAwaited{channel}, event) || takes_late_reply(channel, event);
 }
 

@@ -98,8 +98,8 @@ void Freshness::renew(const ClusterView& view, Instant now, StepEffects& effects
   const bool serves = view.has_registered() && view.is_serving && !view.is_shutting_down;
   if (!is_current && serves && now >= stale_since_ + kLogStaleAfter_ms && !std::exchange(has_logged_, true))
     effects.output.log_lines.push_back(
-        {"cluster: this node's definitions may be out of date. Unroutable messages and requests for unknown queues and "
-         "exchanges wait until it has caught up with a majority, for at most cluster_publish_timeout",
+        {"cluster: this node's definitions may be out of date. Confirms, unroutable messages and requests for unknown "
+         "queues and exchanges wait until it has caught up with a majority, for at most cluster_publish_timeout",
          LogLevel::warning});
 }
 

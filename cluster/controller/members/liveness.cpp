@@ -73,9 +73,13 @@ void Liveness::step(Received<Heartbeat> heartbeat, const ClusterView& view, Inst
   const NodeId from = heartbeat.from;
   const std::uint8_t alarms = heartbeat.message.status.alarms;
   const std::uint8_t changed = peer_statuses_.on_status(from, std::move(heartbeat.message.status));
-  if (const broker::NodeDefinition* peer = changed == 0 ? nullptr : view.catalog.node(from))
+  if (const broker::NodeDefinition* peer = changed == 0 ? nullptr : view.catalog.node(from)) {
     for (std::string& line : alarm_log_lines(peer->name, changed, alarms))
       effects.output.log_lines.push_back({std::move(line), LogLevel::warning});
+    for (const bool set : {true, false})
+      for (std::string& type : alarm_names(changed & (set ? alarms : ~alarms)))
+        effects.output.node_events.emplace_back(AlarmChange{std::move(type), set, peer->name});
+  }
   Heartbeat& report = heartbeat.message;
   step(ObserverReport{from, std::move(report.unreachable), std::move(report.silent), std::move(report.peers)}, view,
        now, effects);
@@ -119,7 +123,7 @@ void Liveness::step(const ProcessConnected& input, const ClusterView& view, Inst
 }
 
 // A port may refuse only this node, because of a firewall. If another node still reaches the process, the refusal is
-// forgotten; otherwise it would count as the end of the process once it has lasted.
+// forgotten; otherwise the process would seem gone once it has lasted.
 void Liveness::review_refusals(const ClusterView& view, Instant now) {
   view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
     // Until then, the reports of the other nodes may be about messages from before the refusal.
@@ -153,6 +157,12 @@ void Liveness::step(const Update&, const ClusterView& view, Instant now, StepEff
   for (const broker::NodeDefinition& node : outages_.ended_nodes(view.catalog, view.partner(), now))
     if (view.is_leader() && !view.proposals.has_down_proposal(node.id))
       effects.propose({broker::NodeDown{node.id, node.incarnation}, node.id});
+  // A node that was the last to stop has found no majority to commit its shutdown.
+  view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
+    if (view.is_leader() && node.may_return && view.is_stopping(node.id) && outages_.seems_gone(node) &&
+        !view.proposals.has_down_proposal(node.id))
+      effects.propose({broker::NodeDown{node.id, node.incarnation}, node.id});
+  });
   // The detector has made its proposal before this node became the leader, and would repeat it only later.
   view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
     if (view.is_leader() && node.running && node.leaving == broker::NodeExit::none && outages_.seems_ended(node) &&
@@ -247,6 +257,7 @@ broker::PeerStates Liveness::peer_states(const broker::Catalog& catalog, Instant
     if (peer.committed != ended) {
       peer.observed = observe(node, now);
       peer.is_ending = outages_.is_ending(node, now);
+      peer.seems_gone = outages_.seems_gone(node);
     }
     if (peer != unremarkable) peers.push_back(peer);
   });

@@ -34,19 +34,17 @@ const Outages::Refusal* Outages::refusal_of(const broker::NodeDefinition& node) 
              : nullptr;
 }
 
-bool Outages::has_ended(const broker::NodeDefinition& node) const {
-  const Refusal* refusal = refusal_of(node);
-  return is_replaced(node) || (refusal != nullptr && refusal->has_lasted);
-}
-
 bool Outages::seems_ended(const broker::NodeDefinition& node) const {
   return is_replaced(node) || refusal_of(node) != nullptr;
 }
 
 bool Outages::is_ending(const broker::NodeDefinition& node, Instant now) const {
-  if (is_replaced(node)) return !was_replaced_long_ago(node, now);
+  return is_replaced(node) ? !was_replaced_long_ago(node, now) : refusal_of(node) != nullptr;
+}
+
+bool Outages::seems_gone(const broker::NodeDefinition& node) const {
   const Refusal* refusal = refusal_of(node);
-  return refusal != nullptr && now < refusal->since + refused_for_ms_ + kQuorumGrace_ms;
+  return !node.running && refusal != nullptr && refusal->has_lasted;
 }
 
 bool Outages::is_stopped(NodeId node) const {
@@ -74,7 +72,7 @@ std::vector<broker::NodeDefinition> Outages::ended_nodes(const broker::Catalog& 
   catalog.for_each_node([&](const broker::NodeDefinition& node) {
     if (!is_absent(node)) return;
     const Instant since = down_since_.try_emplace(node.id, now).first->second;
-    if (node.may_return && (has_ended(node) || now >= since + ended_after_ms_)) gone.push_back(node);
+    if (node.may_return && (is_replaced(node) || now >= since + ended_after_ms_)) gone.push_back(node);
   });
   return gone;
 }

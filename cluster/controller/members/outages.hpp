@@ -3,9 +3,9 @@
 // An ended process must be told apart from one that is only cut off. The latter keeps its clients, which rely on their
 // exclusive and transient queues and would not learn that these were deleted.
 //
-// The only proof that a process has ended is a new process of the same node. A port that refuses connections suggests
-// it, but a firewall or a restarting proxy looks the same. So any sign of life cancels a refusal, and the process
-// counts as ended only when the refusal has lasted for a while (decision 33).
+// A process has ended if it announced its shutdown, if a new process of the same node has connected, or after
+// net_ticktime. A port that refuses connections suggests it, but a firewall or a restarting proxy looks the same. So a
+// refusal permits only steps that lose nothing, and any sign of life cancels it (decision 33).
 #pragma once
 
 #include <cstdint>
@@ -24,11 +24,12 @@ class Outages {
   // definition change waits this long before it fails, even if the missing processes are known to have ended.
   static constexpr Instant kQuorumGrace_ms = 2000;
 
-  // A process counts as ended when it has been down for `ended_after_ms` (net_ticktime), or when its port has refused
-  // connections for `refused_for_ms`. `wait_limit_ms`: how long clients wait for a process that is merely unresponsive.
+  // A process counts as ended when it has been down for `ended_after_ms` (net_ticktime). A refusal has *lasted* after
+  // `refused_for_ms`. `wait_limit_ms`: how long clients wait for a process that is merely unresponsive.
   Outages(Instant ended_after_ms, Instant refused_for_ms, Instant wait_limit_ms)
       : ended_after_ms_(ended_after_ms), refused_for_ms_(refused_for_ms), wait_limit_ms_(wait_limit_ms) {}
 
+  Instant ended_after_ms() const { return ended_after_ms_; }
   Instant wait_limit_ms() const { return wait_limit_ms_; }
 
   // Records that the connection to the given process was closed, and that its port refused the attempt to reconnect.
@@ -40,19 +41,18 @@ class Outages {
   void on_connected(NodeId node, std::uint64_t incarnation, std::uint64_t listed, Instant now);
   // When the node's port began to refuse connections; kNever if no refusal is known.
   Instant refused_since(NodeId node) const;
-  // Whether the process that the catalog lists for the node counts as ended. The node may be running a newer process.
-  bool has_ended(const broker::NodeDefinition& node) const;
-  // Like has_ended(), but even a recent connection refusal is enough. Use it for decisions that are harmless if the
-  // process is still running.
+  // Whether the process that the catalog lists for the node was replaced, or its port refuses connections. Use it only
+  // for decisions that are harmless if the process is still running.
   bool seems_ended(const broker::NodeDefinition& node) const;
-  // Whether the node's process seems to have ended so recently that the cluster may not have committed that yet.
+  // See broker::PeerState for both.
   bool is_ending(const broker::NodeDefinition& node, Instant now) const;
+  bool seems_gone(const broker::NodeDefinition& node) const;
   // Whether the node runs no process at all, judging by its port having refused connections for long enough.
   bool is_stopped(NodeId node) const;
   // Returns the command that marks the node as down. An unreachable process may still run, so its exclusive queues and
   // the like stay until it is known to have ended.
   broker::NodeDown down_command(const broker::NodeDefinition& node) const {
-    return {node.id, node.incarnation, false, !has_ended(node)};
+    return {node.id, node.incarnation, false, !is_replaced(node)};
   }
   // Whether a new process of the node connected at least kQuorumGrace_ms ago, so that the catalog should list it by
   // now.

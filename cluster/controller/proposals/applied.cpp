@@ -120,6 +120,7 @@ void Proposals::complete_applied(const ClusterView& view, Instant now, StepEffec
     if (own.is_done() && is_applied_everywhere(own, view, now)) done.push_back(own.seq);
   }
   for (const ProposalSeq seq : done) complete_if_done(seq, view, now, effects);
+  revocations_.release(applied_by_peer_, view, now, effects.output.admin_replies);
 }
 
 }  // namespace warren::cluster

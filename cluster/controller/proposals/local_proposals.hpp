@@ -44,7 +44,8 @@ struct LocalProposal {
   SessionRef session;  // the session that waits for a ProposalReply; for a deletion, the queue's shard
   broker::ChannelRef channel;
   AdminRequestId admin_request = 0;
-  bool is_by_user = false;  // a user has requested it, other than through AMQP
+  bool is_by_user = false;      // a user has requested it, other than through AMQP
+  bool revokes_access = false;  // its result waits in Revocations
   std::optional<PendingDeletion> deletion;
   // For a command that may be applied in several parts: the command itself until it is applied, and then the next part,
   // if there is one.

@@ -194,6 +194,7 @@ void Proposals::step(AdminRequest request, const ClusterView& view, Instant now,
   LocalProposal& proposal = add(type, std::move(request.user), request.command, view, now);
   proposal.admin_request = request.id;
   proposal.is_by_user = request.is_by_user;
+  proposal.revokes_access = request.is_by_user && revokes_access(request.command, view.catalog);
   send(view, now, effects);
 }
 
@@ -359,7 +360,8 @@ void Proposals::step(const raft::RoleChanged& input, const ClusterView&, Instant
   pending_.drop_down_proposals();  // the next leader makes its own
 }
 
-void Proposals::step(const LogReplaced& input, const ClusterView&, Instant, StepEffects&) {
+void Proposals::step(const LogReplaced& input, const ClusterView&, Instant, StepEffects& effects) {
+  if (input.is_dropped) revocations_.on_log_dropped(effects.output.admin_replies);
   forwarded_.clear();
   applied_by_peer_.clear();
   for (LocalProposal& own : pending_.all()) {
@@ -426,7 +428,11 @@ void Proposals::complete_if_done(ProposalSeq seq, const ClusterView& view, Insta
   LocalProposal* own = pending_.find(seq);
   if (own == nullptr || !own->is_done()) return;
   if (own->part) return propose_next_part(seq, view, now, effects);
-  if (is_applied_everywhere(*own, view, now)) complete(seq, std::move(own->error), effects);
+  if (!is_applied_everywhere(*own, view, now)) return;
+  if (!own->revokes_access || own->error) return complete(seq, std::move(own->error), effects);
+  const LocalProposal done = pending_.take(seq);
+  revocations_.add({done.admin_request, std::nullopt, done.changed}, done.index, now);
+  revocations_.release(applied_by_peer_, view, now, effects.output.admin_replies);
 }
 
 // The leader takes over a reassignment of mirrors that has no requester, or whose node has failed.
@@ -453,6 +459,7 @@ void Proposals::propose_next_part(ProposalSeq seq, const ClusterView& view, Inst
   own.session = former.session;
   own.channel = former.channel;
   own.admin_request = former.admin_request;
+  own.revokes_access = former.revokes_access;
   own.deletion = former.deletion;
   effects.updates_soon = true;
 }

@@ -15,6 +15,7 @@
 #include "cluster/controller/proposals/local_proposals.hpp"
 #include "cluster/controller/proposals/pending_removals.hpp"
 #include "cluster/controller/proposals/rejection_limiter.hpp"
+#include "cluster/controller/proposals/revocations.hpp"
 #include "cluster/raft/inputs.hpp"
 
 namespace warren::cluster {
@@ -130,6 +131,7 @@ class Proposals {
 
   LocalProposals pending_;
   PendingRemovals pending_removals_;
+  Revocations revocations_;
   ProposalDedup dedup_;
   RejectionLimiter rejection_limiter_;
   std::map<raft::ProposalId, ForwardOrigin> forwarded_;  // by the id given to Raft

@@ -33,10 +33,11 @@ struct SplitResolved {
 struct PauseChange {
   bool paused = false;
 };
-// An alarm of this node was set or cleared.
+// An alarm was set or cleared.
 struct AlarmChange {
   std::string type;
   bool set = false;
+  std::string peer = {};  // the node that has the alarm; empty: this one
 };
 // A change of definitions was rejected because of unreachable nodes.
 struct DefinitionRejected {

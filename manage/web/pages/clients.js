@@ -87,12 +87,18 @@ const CONSUMER_COLUMNS = [
 /** @type {Column<Consumer>} */
 const OFFSET_COLUMN = { title: "Next offset", sort: "next_offset", numeric: true, cell: (consumer) => count(consumer.next_offset) };
 
+/** @type {Column<Consumer>} */
+const IDLE_COLUMN = { title: "Paused because", cell: (consumer) => consumer.idle_reason ?? "" };
+
 /**
- * Has the offset if one of the consumers reads a stream.
+ * Has the offset if one of the consumers reads a stream, and the reason if the broker has paused one.
  * @param {Consumer[]} consumers @param {string[]} omitted the titles of columns that are the same in all rows
  */
-const consumerColumns = (consumers, ...omitted) =>
-  [...CONSUMER_COLUMNS.filter((column) => !omitted.includes(column.title)), ...(consumers.some((one) => "next_offset" in one) ? [OFFSET_COLUMN] : [])];
+const consumerColumns = (consumers, ...omitted) => [
+  ...CONSUMER_COLUMNS.filter((column) => !omitted.includes(column.title)),
+  ...(consumers.some((one) => "next_offset" in one) ? [OFFSET_COLUMN] : []),
+  ...(consumers.some((one) => "idle_reason" in one) ? [IDLE_COLUMN] : []),
+];
 
 /**
  * The lag of a stream's consumer is the number of messages that it has not been sent yet.

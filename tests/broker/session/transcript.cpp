@@ -36,14 +36,34 @@ std::vector<std::string> Transcript::run_input(std::string_view input) {
   lines_.clear();
   if (step_units_ != 0) fixture_.context.work.refill(step_units_);
   if (!dispatch_input(input)) return {"not understood: " + std::string(input)};
+  reroute();
   session_.end_step(fixture_.context);
   add_output();
   add_queue_commands();
+  add_probes();
   add_proposals();
   for (const LogLine& line : std::exchange(fixture_.log, {}))
     if (line.category == LogCategory::connection && line.level >= LogLevel::warning) add_line("log " + line.text);
   if (session_.wants_close() && !std::exchange(closes_socket_, true)) add_line("closes the socket");
   return std::exchange(lines_, {});
+}
+
+void Transcript::reroute() {
+  SessionContext& context = fixture_.context;
+  while (context.provisional.is_due(context))
+    if (const auto rerouted = context.provisional.next(context); rerouted && !session_.deliver(*rerouted, context))
+      enqueue_added(*rerouted, 0, context);
+}
+
+bool Transcript::on_definitions(std::string_view rest) {
+  Standing standing;
+  if (rest != "current") standing.current_until = 0;
+  standing.is_stale_for_long = rest == "stale for long";
+  standing.has_disc_node = rest != "stale without a disc node";
+  fixture_.catalog.set_standing(standing);
+  reroute();
+  session_.on_peer_change(WaitsEnded{}, fixture_.context);
+  return rest == "current" || rest.starts_with("stale");
 }
 
 bool Transcript::on_split(std::string_view rest) {
@@ -68,6 +88,12 @@ bool Transcript::dispatch_input(std::string_view input) {
   if (input_kind == "declared") return declare_queue(input), true;
   if (input_kind == "deleted") return delete_queue(input), true;
   if (input_kind == "node") return on_node(input);
+  if (input_kind == "definitions") return on_definitions(input);
+  if (input_kind == "bound") {
+    const VhostId vhost = fixture_.catalog.find_vhost("/")->id;
+    const std::string queue(take_word(input));
+    return apply(Bind{vhost, std::string(input), DestinationKind::queue, queue, "", {}}), true;
+  }
   if (input_kind == "split") return on_split(input);
   if (input_kind == "mirrored") return add_mirror_policy(input), true;
   if (input_kind == "moved") return on_owner_change(input);
@@ -207,6 +233,13 @@ bool Transcript::on_node(std::string_view rest) {
   const std::string name(take_word(rest));
   if (rest.empty()) return fixture_.add_node(name), true;
   const NodeId node = fixture_.catalog.find_node(name)->id;
+  if (rest == "answers") {
+    for (const ReplyConsumerCheck& probe : std::exchange(probes_, {})) {
+      SessionMessage answer{probe.requester, ReplyConsumerStatus{probe.requesting_channel, false}};
+      session_.deliver(answer, fixture_.context);
+    }
+    return true;
+  }
   if (rest == "down") return apply(NodeDown{node, 1}), true;
   if (rest == "again") return apply(NodeUp{node, 2, "", 0}), true;
   if (rest == "lost") return session_.on_peer_change(NodeLoss{node}, fixture_.context), true;
@@ -335,6 +368,15 @@ void Transcript::add_queue_commands() {
         },
         addressed.command);
     add_line(fmt::format("queue {}: {}", queue_name(addressed.to), print(addressed.command)));
+  }
+}
+
+void Transcript::add_probes() {
+  for (const SessionMessage& message : std::exchange(fixture_.session_messages, {})) {
+    const auto* probe = std::get_if<ReplyConsumerCheck>(&message.content);
+    if (probe == nullptr || message.to.id) continue;
+    probes_.push_back(*probe);
+    add_line(fmt::format("node {}: probe", fixture_.catalog.node(message.to.node)->name));
   }
 }
 

@@ -35,6 +35,7 @@ class Transcript {
   bool on_permission(std::string_view rest);
   bool on_topic(std::string_view rest);
   bool on_node(std::string_view rest);
+  bool on_definitions(std::string_view rest);
   bool on_split(std::string_view rest);
   bool on_owner_change(std::string_view rest);
   void add_mirror_policy(std::string_view rest);
@@ -42,12 +43,14 @@ class Transcript {
   void delete_queue(std::string_view rest);
   bool open_session(std::string_view capabilities);
   void run_turn();
+  void reroute();
   void apply(const Command& command);
   void receive(std::string_view bytes) { session_.receive(bytes, fixture_.context); }
 
   void add_output();
   void add_frame(const amqp::Frame& frame);
   void add_queue_commands();
+  void add_probes();
   void add_proposals();
   void add_line(std::string line) { lines_.push_back(std::move(line)); }
   std::string queue_name(QueueRef queue);
@@ -58,6 +61,7 @@ class Transcript {
   std::map<ChannelNumber, ChannelRef> channels_;  // from the last commands to queues
   std::map<QueueId, std::string> queue_names_;    // of all queues so far
   std::vector<OwnerChanged> owner_changes_;       // which the session has not received
+  std::vector<ReplyConsumerCheck> probes_;        // that are not answered
   CatalogImage before_split_;
   std::vector<std::string> lines_;
   std::int64_t step_units_ = 0;  // budget of each input; 0: no limit

@@ -131,3 +131,30 @@ def test_a_node_that_has_joined_the_losing_half_stops(cluster):
         cluster.await_running(b, c.start("--join", f"{b.host}:{b.cluster_port}"))
     assert c.process.wait(30) == 69
     cluster.await_running(a, b)
+
+
+def test_cut_off_node_routes_again(cluster):
+    """A node that is cut off delivers at once, also behind an unroutable message. It confirms a message only when a
+    queue that was bound meanwhile has it too."""
+    a, b, c = three_nodes(cluster)
+    publisher, consumer, binder = confirming(a.channel()), a.channel(), b.channel()
+    consumer.bind(old := consumer.queue(durable=True), "amq.fanout")
+    consumer.consume(old, no_ack=True)
+    with cut((a, b), (a, c)):
+        binder.bind(new := binder.queue(durable=True), "amq.fanout")
+        publisher.publish("nobody", exchange="amq.direct")
+        publisher.publish(body=b"event", exchange="amq.fanout")
+        consumer.expect_bodies(b"event")
+        publisher.expect_silence()
+    assert publisher.outcomes(2, within=30) == [True, True]
+    assert binder.drain(new) == [b"event"]
+
+
+def test_revocation_names_the_cut_off_node(cluster):
+    """delete_user takes effect on the reachable nodes, and fails with the name of the node that still has the user."""
+    a, b, c = three_nodes(cluster, "net_ticktime = 2")
+    b.ctl("add_user", "leaver", "secret")
+    with cut((a, b), (a, c)):
+        b.ctl("delete_user", "leaver", exit_code=75, output=f"unreachable: {a.name}.")
+        assert [row["user"] for row in c.rows("list_users")] == ["guest"]
+    wait_for(lambda: len(a.rows("list_users")) == 1, 30, "the node deletes the user when it is back")

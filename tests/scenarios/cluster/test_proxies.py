@@ -92,10 +92,10 @@ def behind_proxies(cluster, names):
     return cluster.await_running(*members)
 
 
-def restart_proxies(*members):
+def restart_proxies(*members, outage=OUTAGE):
     for node in members:
         node.proxy.stop()
-    time.sleep(OUTAGE)
+    time.sleep(outage)
     for node in members:
         node.proxy.start()
 
@@ -119,6 +119,16 @@ def test_restarting_proxy_costs_nothing(cluster):
         for publisher in publishers:
             publisher.publish_confirmed("replies", b"reply")
             client.expect_bodies(b"reply")
+
+
+def test_lasting_refusal_deletes_no_queue(cluster):
+    """A node whose port refuses connections for several seconds keeps its transient queues, with their messages."""
+    a, b, c = behind_proxies(cluster, "abc")
+    c.declare(queue="transient")
+    confirming(a.channel()).publish_confirmed("transient", b"kept")
+    restart_proxies(a, b, c, outage=2 * DOWN_AFTER)
+    cluster.await_running(a, b, c)
+    assert c.channel().drain("transient") == [b"kept"]
 
 
 def test_restarting_proxy_does_not_split_two_nodes(cluster):

@@ -8,6 +8,7 @@ import pytest
 from tests.support.amqp.connection import CAPABILITIES
 from tests.support.amqp.expectations import Timeout
 from tests.support.clients import DOWN, PERSISTENT, confirming
+from tests.support.cluster import SHORT_TICK
 from tests.support.speed import check_speed, measured
 from tests.support.waiting import PATIENCE, wait_for
 
@@ -143,9 +144,27 @@ def test_consumers_are_cancelled_when_the_owner_dies(cluster):
 
 
 @pytest.mark.checklist("cluster", 40)
+def test_transient_queues_can_be_redeclared_after_a_crash(cluster):
+    """After a crash, clients redeclare the node's transient and exclusive queues without waiting for net_ticktime, and
+    its other transient queues do not hold up publishers."""
+    a, b, _ = cluster.form("disc", "disc", "disc")
+    before = a.channel()
+    for queue, is_exclusive in (("transient", False), ("exclusive", True), ("abandoned", True)):
+        before.call("queue.declare", queue=queue, exclusive=is_exclusive)
+        before.bind(queue, "amq.fanout")
+    a.kill()
+    wait_for(lambda: b.running() == "bc", what="a is down")
+    after = confirming(b.channel())
+    for queue, is_exclusive in (("transient", False), ("exclusive", True)):
+        after.call("queue.declare", queue=queue, exclusive=is_exclusive)
+        after.bind(queue, "amq.fanout")
+    after.publish_confirmed(body=b"new", exchange="amq.fanout")
+    assert after.drain("transient") == after.drain("exclusive") == [b"new"]
+
+
 def test_exclusive_queues_go_with_their_node(cluster):
     """Exclusive queues are deleted for good when the node of their connection dies."""
-    a, b, c = cluster.form("disc", "disc", "disc")
+    a, b, c = cluster.form("disc", "disc", "disc", options=cluster.configured(SHORT_TICK))
     channel = a.channel()
     channel.call("queue.declare", queue="e", exclusive=True)
     channel.call("queue.declare", queue="durable e", exclusive=True, durable=True)

@@ -10,7 +10,7 @@ import pytest
 
 from tests.support.backlogs import PAGED
 from tests.support.clients import PERSISTENT
-from tests.support.cluster import return_to_snapshot, take_snapshot
+from tests.support.cluster import SHORT_TICK, return_to_snapshot, take_snapshot
 from tests.support.doctor import find
 from tests.support.mirrored import (
     await_equal_copies,
@@ -281,7 +281,8 @@ def test_a_damaged_owner_without_a_mirror_in_sync_merges_the_copies(cluster):
 
 def test_a_node_that_has_missed_an_election_brings_its_messages_back(cluster):
     """Two nodes serve from old copies. When the third one returns, every queue gets what only that one has, and nothing acked."""
-    a, b, c = nodes = with_queues(cluster, "cluster_down_after = 3000\n")  # no short stall marks a node as down
+    # No short stall marks a node as down.
+    a, b, c = nodes = with_queues(cluster, f"cluster_down_after = 3000\n{SHORT_TICK}\n")
     # The snapshot must lack only messages. The last entry of the controller is the end of c, which deletes this queue.
     c.channel().call("queue.declare", queue="of c", exclusive=True)
     c.kill()

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.support.clients import PERSISTENT, confirming
-from tests.support.cluster import NO_DISC, return_to_snapshot, take_snapshot
+from tests.support.cluster import NO_DISC, SHORT_TICK, return_to_snapshot, take_snapshot
 from tests.support.mirrored import await_members, await_mirrors, await_owner, declared_quorum, drained, fill, mirrored, numbered, policy
 from tests.support.network import cut, three_nodes
 from tests.support.waiting import wait_for
@@ -48,7 +48,7 @@ def test_survivor_of_a_pair_enqueues_waiting_publishes_once(cluster):
 
 def test_ram_node_of_a_pair_cleans_up(cluster):
     """Without its disc node, a ram node deletes that node's exclusive queues, and those of its own closing connections."""
-    disc, ram = cluster.form("disc", "ram")
+    disc, ram = cluster.form("disc", "ram", options=cluster.configured(SHORT_TICK))
     at_disc, at_ram = disc.channel(), ram.channel()
     for channel, queue in ((at_disc, "of-disc"), (at_ram, "of-ram")):
         channel.call("queue.declare", queue=queue, exclusive=True)
@@ -58,7 +58,7 @@ def test_ram_node_of_a_pair_cleans_up(cluster):
     wait_for(lambda: "unreachable" in ram.log(), what="the ram node notices the crash")
     at_ram.publish_confirmed(body=b"during", exchange="amq.fanout")
     at_ram.connection.close()
-    assert not ram.queues(), "the queues"
+    wait_for(lambda: not ram.queues(), what="the queues are deleted")
 
 
 def test_cut_off_node_holds_messages_for_a_queue_that_it_does_not_know(cluster):

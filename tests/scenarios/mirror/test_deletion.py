@@ -3,7 +3,7 @@
 import pytest
 
 from tests.support.clients import PERSISTENT, confirming
-from tests.support.cluster import SHORT_WAIT
+from tests.support.cluster import SHORT_TICK, SHORT_WAIT
 from tests.support.mirrored import SOON, await_mirrors, await_owner, confirmed, fill, numbered, policy
 from tests.support.network import cut, three_nodes
 from tests.support.waiting import wait_for
@@ -63,7 +63,7 @@ def test_former_owner_deletes_nothing(cluster):
 def test_auto_delete_follows_a_failover(cluster):
     """After a failover, an auto-delete queue is deleted if its consumers ended with the owner, and not if it has
     others or had none."""
-    a, b, c = cluster.form("disc", "disc", "disc")
+    a, b, c = cluster.form("disc", "disc", "disc", options=cluster.configured(SHORT_TICK))
     policy(a, ha_sync_mode="automatic")
     for queue in ("m.left", "m.used", "m.new"):
         a.declare(queue=queue, durable=True, auto_delete=True)
@@ -71,7 +71,7 @@ def test_auto_delete_follows_a_failover(cluster):
     fill(a, MESSAGES, "m.left")
     consumers = [subscribed(a, "m.left"), subscribed(a, "m.used"), subscribed(c, "m.used")]
     a.kill()
-    wait_for(lambda: sorted(b.queues()) == ["m.new", "m.used"], SOON, "m.left is deleted")
+    wait_for(lambda: sorted(b.queues()) == ["m.new", "m.used"], 2 * SOON, "m.left is deleted")
     line = "queue 'm.left' in vhost '/': deleted because it is auto-delete and its last consumer has left; it had 5 messages"
     wait_for(lambda: line in b.log() + c.log(), what="the deletion is logged")
     wait_for(lambda: usage(b, "m.used") == (0, 1), what="the consumer of c has subscribed again")

@@ -5,6 +5,7 @@ import time
 import pytest
 
 from tests.support.clients import PERSISTENT, confirming
+from tests.support.cluster import SHORT_TICK
 from tests.support.load import Consumer, History, Publisher
 from tests.support.mirrored import (
     await_mirrors,
@@ -158,7 +159,7 @@ def test_priorities_survive_a_failover(cluster):
 @pytest.mark.checklist("cluster", 40)
 def test_exclusive_queues_are_not_mirrored(cluster):
     """An exclusive queue has no mirrors, even if a policy matches it."""
-    a, b, c = cluster.form("disc", "disc", "disc")
+    a, b, c = cluster.form("disc", "disc", "disc", options=cluster.configured(SHORT_TICK))
     policy(a)
     channel = a.channel()
     channel.call("queue.declare", queue="m", exclusive=True)

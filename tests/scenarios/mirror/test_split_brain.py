@@ -76,7 +76,7 @@ def test_warrenctl_counts_as_use(cluster):
     a.ctl("add_user", "fired", "secret")
     fill(a, BEFORE)
     with split_won_by(b, a):
-        b.ctl("delete_user", "fired")
+        b.ctl("delete_user", "fired", exit_code=75, output=f"unreachable: {a.name}")
     assert [row["user"] for row in a.rows("list_users")] == ["guest"], "the users"
     await_mirrors(b, "b", "a")
     assert not find(a, "damage_repaired"), "the findings about the disk"

@@ -12,56 +12,33 @@ using enum LastResort::Action;
 namespace {
 
 constexpr std::uint64_t kMiB = 1 << 20;
-using Sessions = std::vector<std::uint64_t>;
 
 struct Alarm {
   // Measures after one interval.
-  LastResort::Action measure(std::uint64_t used_mib, bool is_paging = false) {
+  LastResort::Action measure(std::uint64_t used_mib) {
     now += LastResort::kInterval_ms;
-    return last_resort.on_measurement({used_mib * kMiB, watermark_mib * kMiB, is_paging}, now);
-  }
-  Sessions victims() const {
-    Sessions sessions;
-    for (const LastResort::Victim& victim : last_resort.choose(holders, {10 * kMiB, 1}))
-      sessions.push_back(victim.session.id.value);
-    return sessions;
+    return last_resort.on_measurement({used_mib * kMiB, watermark_mib * kMiB}, now);
   }
 
   LastResort last_resort;
   Instant now = 0;
   std::uint64_t watermark_mib = 100;
-  std::vector<LastResort::Holder> holders{{{SessionId(1), NodeId(1), 0}, 0, 20 * kMiB},
-                                          {{SessionId(2), NodeId(1), 0}, 0, 40 * kMiB},
-                                          {{SessionId(3), NodeId(1), 0}, 0, kMiB / 2}};
 };
 
 }  // namespace
 
-TEST_CASE_FIXTURE(Alarm, "a lasting alarm first costs the caches, and then the connections that hold the most") {
+TEST_CASE_FIXTURE(Alarm, "a lasting alarm costs the caches once") {
   CHECK(measure(130) == none);
   CHECK(measure(130) == drop_caches);
-  CHECK(victims().empty());
   CHECK(measure(130) == check_connections);
-  CHECK(victims() == Sessions{2});
-  measure(150);
-  CHECK(victims() == Sessions{2, 1});
+  CHECK(measure(150) == check_connections);
 }
 
-TEST_CASE_FIXTURE(Alarm, "no connection is closed while the node recovers, or if that cannot end the alarm") {
-  measure(150);
-  measure(150);
-  SUBCASE("memory falls") { measure(140); }
-  SUBCASE("messages are paged out") { measure(150, true); }
-  SUBCASE("connections hold too little") { measure(170); }
-  CHECK(victims().empty());
-}
-
-TEST_CASE_FIXTURE(Alarm, "open transactions are cut back to their limit after the first interval") {
-  holders[0].blocked_work_bytes = 8 * kMiB;
-  holders[1].blocked_work_bytes = 6 * kMiB;
-  measure(101);
-  measure(101);
-  CHECK(victims() == Sessions{1});
+TEST_CASE("open transactions are cut back to their limit, the largest first") {
+  const std::vector<LastResort::Holder> holders{{SessionId(1), 6 * kMiB}, {SessionId(2), 8 * kMiB}, {SessionId(3), 0}};
+  CHECK(LastResort::choose(holders, 14 * kMiB).empty());
+  CHECK(LastResort::choose(holders, 10 * kMiB) == std::vector{SessionId(2)});
+  CHECK(LastResort::choose(holders, 0) == std::vector{SessionId(2), SessionId(1)});
 }
 
 TEST_CASE_FIXTURE(Alarm, "each alarm starts from the beginning, and a watermark of zero causes no action") {

@@ -267,9 +267,9 @@ void ClusterChecks::check_definitions(const Member& any) {
 
 void ClusterChecks::check_exclusive_queue(const Member& any, const Entity& queue) {
   if (is_abandoned(queue.created_in, any) || leaving_.contains(queue.owner)) return;
-  // A node loses them if it was down for `net_ticktime`, or down behind a port that kept refusing connections.
+  // A node loses them if it was down for `net_ticktime`.
   const broker::NodeDefinition* owner = any.shard->catalog().node(queue.owner);
-  const bool may_have_ended = timeouts_.ended_after_ms < Timeouts::kEndedAfter_ms || given_up_.contains(queue.owner);
+  const bool may_have_ended = timeouts_.ended_after_ms < Timeouts::kEndedAfter_ms;
   if (may_have_ended && owner != nullptr && owner->down_count != 0) return;
   ++counts["exclusive queues of open connections"];
   if (!exists_in(any.shard->catalog(), queue))

@@ -118,8 +118,6 @@ class ClusterChecks {
   bool has_ended_with_queue(const Publish& publish) const;
   // Whether what this generation of the log has committed may be lost.
   static bool is_abandoned(std::uint64_t generation, const Member& any);
-  // The port of this running node has refused connections for so long that its process may count as ended.
-  void on_given_up(NodeId node) { given_up_.insert(node); }
   // Requires: the connection that declared the queue is still open.
   void check_exclusive_queue(const Member& any, const Entity& queue);
 
@@ -139,7 +137,6 @@ class ClusterChecks {
 
   SimContext& sim_;
   Timeouts timeouts_;
-  std::set<NodeId> given_up_;
   std::vector<Entity> entities_;
   std::vector<Publish> publishes_;
   std::set<NodeId> leaving_;

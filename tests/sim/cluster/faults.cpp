@@ -110,6 +110,7 @@ World::World(std::uint64_t seed, Mix mix, Mix variant, bool with_story, std::siz
   if (disks_) nodes = 3 + rng_.below(2) * rng_.below(3);
   if (mix == Mix::overload) nodes = rng_.one_in(3) ? 2 : 3;
   if (mix == Mix::everyday) nodes = 2 + rng_.below(2);
+  if (mix == Mix::remedies) nodes = 3;
   if (mix == Mix::retries) nodes = rng_.one_in(4) ? 2 : 3;
   if (variant == Mix::splits) nodes = rng_.one_in(4) ? 3 : 2;
   if (nodes == 0)
@@ -119,12 +120,13 @@ World::World(std::uint64_t seed, Mix mix, Mix variant, bool with_story, std::siz
   if (elastic_ && !two) ++nodes;
   create_members(nodes);
   if (variant == Mix::splits && rng_.one_in(3)) members_.back()->identity.kind = broker::NodeKind::ram;
-  const bool is_scripted = mix == Mix::overload || mix == Mix::everyday || mix == Mix::retries;
+  const bool is_scripted = mix == Mix::overload || mix == Mix::everyday || mix == Mix::remedies || mix == Mix::retries;
   if (mix != Mix::membership && !is_scripted && !elastic_ && !is_for_counting) plan_upgrade();
   if (elastic_) elastic_->choose_zones();
   if (mix == Mix::pauses) pauses_.emplace(*this, rng_.next());
   if (mix == Mix::overload) overload_.emplace(*this, rng_.next());
   if (mix == Mix::everyday) everyday_.emplace(*this, rng_.next());
+  if (mix == Mix::remedies) remedies_.emplace(*this, rng_.next());
   if (mix == Mix::retries) retries_.emplace(*this, rng_.next());
   if (is_for_counting || pauses_ || is_scripted) return;
   if (mix == Mix::partitions) {
@@ -189,7 +191,7 @@ void World::form_by_operator() {
   run_until(sim_.now + 300 * kMilli);
   for (const auto& member : members_) {
     const bool is_needed = scenario_ == Scenario::split || scenario_ == Scenario::failovers || pauses_ || overload_ ||
-                           everyday_ || retries_ ||
+                           everyday_ || remedies_ || retries_ ||
                            ((mix_ == Mix::partitions || swarm_ || disks_) && member->index < 3);
     if (member->member || (!is_needed && rng_.one_in(5))) continue;
     propose(founder, broker::AddNode{member->identity.name, member->identity.kind, "h", 1, 0, kFeatureLevel},

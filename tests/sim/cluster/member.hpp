@@ -69,7 +69,6 @@ struct Member {
   Micros thawed_at = 0;
   Micros started_at = 0;
   std::map<NodeId, std::string> peers;  // their names
-  std::map<NodeId, Micros> heard_at;    // of the last control message of each peer
   std::uint64_t sessions_given = 0;
   cluster::DiskStatus reported_disk;  // to its controller shard
   // State at the last ClusterChecks::observe().

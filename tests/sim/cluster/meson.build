@@ -40,6 +40,8 @@ sim_sources += files(
   'quorum/quorum_work.cpp',
   'quorum/stamp_checks.cpp',
   'refusals.cpp',
+  'remedies/cut_off_node.cpp',
+  'remedies/remedy_work.cpp',
   'restarts.cpp',
   'retries/retry_client.cpp',
   'retries/retry_ledger.cpp',

@@ -30,6 +30,7 @@ enum class Mix : std::uint8_t {
   pauses,
   overload,
   everyday,
+  remedies,
   retries
 };
 

@@ -11,28 +11,25 @@ constexpr Micros kLongRefusalMax = 4 * kSecond;
 
 void World::reset_and_refuse_connections(Member& member) {
   if (!member.up()) return;
-  const Micros duration = 1 + random(timeouts_.stretch(rng_.one_in(3) ? kLongRefusalMax : kBriefRefusalMax));
+  Refusal refusal{1 + random(timeouts_.stretch(rng_.one_in(3) ? kLongRefusalMax : kBriefRefusalMax))};
   const Member* only_peer = rng_.one_in(3) ? &any() : nullptr;
-  // A side sees no refusal if its attempts time out, or if a proxy accepts them and then closes the connection.
-  const bool is_refused = !rng_.one_in(3);
-  const bool refuses = !rng_.one_in(4);
+  refusal.is_seen_by_member = !rng_.one_in(3);
+  refusal.is_seen_by_peer = !rng_.one_in(4);
   ++checks_.counts["connections reset and refused"];
   for (const auto& peer : members_) {
     if (peer.get() == &member || !peer->up() || (only_peer != nullptr && peer.get() != only_peer)) continue;
-    if (!are_peers(member, *peer) || !network_.linked(member.index, peer->index)) continue;
-    sim_.log("the connections of {} and {} are reset for {} ms; refused: {}, refuses: {}", member.identity.name,
-             peer->identity.name, duration / kMilli, is_refused, refuses);
-    network_.reject(member.index, peer->index);
-    schedule(duration, 0, Deferred{0, [this, a = member.index, b = peer->index] { network_.admit(a, b); }});
-    if (refuses) {
-      report_refusal(member, *peer);
-      note_if_refusal_lasts(member, *peer);
-    }
-    if (is_refused) {
-      report_refusal(*peer, member);
-      note_if_refusal_lasts(*peer, member);
-    }
+    if (are_peers(member, *peer) && network_.linked(member.index, peer->index))
+      refuse_connections(member, *peer, refusal);
   }
+}
+
+void World::refuse_connections(Member& member, Member& peer, const Refusal& refusal) {
+  sim_.log("the connections of {} and {} are reset for {} ms; refused: {}, refuses: {}", member.identity.name,
+           peer.identity.name, refusal.duration / kMilli, refusal.is_seen_by_member, refusal.is_seen_by_peer);
+  network_.reject(member.index, peer.index);
+  schedule(refusal.duration, 0, Deferred{0, [this, a = member.index, b = peer.index] { network_.admit(a, b); }});
+  if (refusal.is_seen_by_peer) report_refusal(member, peer);
+  if (refusal.is_seen_by_member) report_refusal(peer, member);
 }
 
 void World::report_refusal(const Member& refusing, Member& observer) {
@@ -49,14 +46,6 @@ void World::report_refusals_at_start(Member& observer) {
     };
     schedule(50 * kMilli, 0, Timer{report});
   }
-}
-
-// Nothing distinguishes a process that refuses connections and stays silent from one that has ended.
-void World::note_if_refusal_lasts(const Member& refusing, Member& observer) {
-  const auto note = [this, &observer, node = refusing.identity.self, since = sim_.now + kMilli] {
-    if (observer.heard_at[node] <= since) checks_.on_given_up(node);
-  };
-  schedule((group_.detector.give_up_after_ms() - 1) * kMilli, 0, Deferred{0, note});
 }
 
 }  // namespace warren::sim::multi_node

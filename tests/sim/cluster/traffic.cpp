@@ -49,7 +49,6 @@ void World::on_event(Member& member, Control& event) {
   const bool is_peer = mix_ != Mix::membership || (event.sender == from.identity.self && are_peers(from, member));
   if (!arrives || !is_peer) return;
   if (from.up() && network_.linked(event.from, member.index)) resume_streams(from, member);
-  member.heard_at[event.sender] = sim_.now;
   feed(member, shard::ControlReceived{event.sender, std::move(event.bytes)});
 }
 

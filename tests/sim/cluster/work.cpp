@@ -86,7 +86,8 @@ void World::undefine(Member& at) {
     command = broker::DeleteQueue{catalog.find_queue(vhost->id, entity.name)->ref.id};
   sim_.log("{} is asked to delete {}", at.identity.name, entity.name);
   entity.deleted = RequestState::sent;
-  propose(at, std::move(command), {.entity = number, .removal = true});
+  const bool revokes_access = entity.type == EntityType::user || entity.type == EntityType::vhost;
+  propose(at, std::move(command), {.entity = number, .removal = true, .revokes_access = revokes_access});
 }
 
 // Bindings have no names and are not tracked. The comparison of catalogs covers them.

@@ -33,6 +33,8 @@ Outcome World::run() {
     overload_->run();
   else if (everyday_)
     everyday_->run();
+  else if (remedies_)
+    remedies_->run();
   else if (retries_)
     retries_->run();
   else if (pauses_)

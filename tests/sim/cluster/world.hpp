@@ -34,6 +34,7 @@
 #include "tests/sim/cluster/pauses/pause_work.hpp"
 #include "tests/sim/cluster/quorum/quorum_work.hpp"
 #include "tests/sim/cluster/registry/registry_work.hpp"
+#include "tests/sim/cluster/remedies/remedy_work.hpp"
 #include "tests/sim/cluster/retries/retry_work.hpp"
 #include "tests/sim/cluster/streams/stream_work.hpp"
 #include "tests/sim/cluster/swarm/swarm_work.hpp"
@@ -62,6 +63,7 @@ class World {
   friend class QuorumWork;
   friend class StampChecks;
   friend class RegistryWork;
+  friend class RemedyWork;
   friend class RetryWork;
   friend class Script;
   friend class StreamWork;
@@ -76,6 +78,7 @@ class World {
     std::optional<MemberIndex> joiner = {};  // of AddNode
     NodeId leaver = {};                      // of RemoveNode
     bool trial = false;                      // a definition that must be committed, after the faults have ended
+    bool revokes_access = false;
     Micros at = 0;
   };
 
@@ -169,11 +172,17 @@ class World {
   // For a while, connections between this running node and one or all of its peers are reset, and new ones fail, as
   // behind a firewall that rejects packets or a proxy that restarts. Any mix may call it.
   void reset_and_refuse_connections(Member& member);
+  struct Refusal {
+    Micros duration = 0;
+    // A side sees no refusal if its attempts time out, or if a proxy accepts them and then closes the connection.
+    bool is_seen_by_member = true;
+    bool is_seen_by_peer = true;
+  };
+  void refuse_connections(Member& member, Member& peer, const Refusal& refusal);
   // `observer` finds that the port of this process refuses connections, after the messages that are on their way.
   void report_refusal(const Member& refusing, Member& observer);
   // A process that starts finds that the ports of ended processes refuse connections.
   void report_refusals_at_start(Member& observer);
-  void note_if_refusal_lasts(const Member& refusing, Member& observer);
 
   // disks/sick_disks.cpp
   // For a while the syncs of this node hang, fail or are slow, or those of all nodes are slow.
@@ -376,6 +385,7 @@ class World {
   std::optional<EverydayWork> everyday_;
   std::optional<OverloadWork> overload_;
   std::optional<PauseWork> pauses_;
+  std::optional<RemedyWork> remedies_;
   std::optional<RetryWork> retries_;
   std::optional<StreamWork> streams_;
   std::optional<SwarmWork> swarm_;

@@ -18,10 +18,10 @@ inline void shrink(shard::Thresholds& thresholds, Rng& rng) {
     thresholds.*threshold = std::min(thresholds.*threshold, static_cast<Value>(usual.*threshold >> halvings));
   };
   using T = shard::Thresholds;
-  for (const auto bytes :
-       {&T::incomplete_bytes, &T::unsynced_bytes, &T::stalled_disk_bytes, &T::catch_up_bytes, &T::deferred_bytes,
-        &T::merge_bytes, &T::dead_lines_bytes, &T::dead_light_line_bytes, &T::dead_held_line_bytes,
-        &T::dead_unconfirmed_bytes, &T::dead_aside_bytes, &T::dead_backlog_bytes, &T::session_backlog_bytes})
+  for (const auto bytes : {&T::incomplete_bytes, &T::unsynced_bytes, &T::stalled_disk_bytes, &T::catch_up_bytes,
+                           &T::deferred_bytes, &T::merge_bytes, &T::dead_lines_bytes, &T::dead_light_line_bytes,
+                           &T::dead_held_line_bytes, &T::dead_unconfirmed_bytes, &T::dead_aside_bytes,
+                           &T::dead_backlog_bytes, &T::session_backlog_bytes, &T::provisional_bytes})
     divide(bytes);
   for (const auto value : {&T::window_bytes, &T::own_credit_bytes, &T::route_units}) divide(value);
 }

@@ -21,6 +21,13 @@ bool deduplicates(const JsonMap& queue) {
   return is_on("arguments") || is_on("effective_policy_definition");
 }
 
+bool has_window(const JsonMap& queue) {
+  const auto sets_one = [&](std::string_view table) {
+    return map_of(queue, table).contains("x-cache-size") || map_of(queue, table).contains("x-cache-ttl");
+  };
+  return sets_one("arguments") || sets_one("effective_policy_definition");
+}
+
 // Adds one finding for all objects that match.
 template <class Matches>
 void find_objects(const JsonList& objects, const Matches& matches, Finding finding, Findings& findings) {
@@ -79,6 +86,11 @@ void examine_queues(const Survey& survey, Findings& findings) {
   find(deduplicates,
        {"Deduplication keys are not copied, and Warren confirms a duplicate instead of nacking it",
         "Change publishers that rely on the nack. Until a message has moved, its duplicate is accepted."});
+  find(
+      [](const JsonMap& one) { return deduplicates(one) && has_window(one); },
+      {"RabbitMQ ignores x-cache-size and x-cache-ttl on a queue, but Warren then also drops the duplicates of "
+       "messages that were already consumed",
+       "If publishers reuse a key, as recurring jobs do, remove these arguments or policy keys before the migration."});
   find([](const JsonMap& one) { return flag_of(one, "auto_delete"); },
        {"RabbitMQ deletes an auto-delete queue when its last consumer leaves",
         "Keep one consumer there until the publishers have moved and the queue is empty; otherwise its messages are "

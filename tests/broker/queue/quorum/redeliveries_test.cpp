@@ -71,13 +71,13 @@ TEST_CASE("the messages of a channel that ends return to the head, and count") {
   CHECK(q.queue.messages().meta().delivery_counts.empty());
 }
 
-TEST_CASE("the loss of a node counts as a delivery only if its process has ended") {
+TEST_CASE("the loss of a node does not count as a delivery") {
   for (const bool ended : {false, true}) {
     QuorumFixture q;
     q.publish("a");
     q.get(false);
     q.queue.on_node_down(kConsumerSession.node, q.now, q.effects, ended);
-    CHECK(q.get().counter == (ended ? 1 : 0));
+    CHECK(q.get().counter == 0);
   }
 }
 

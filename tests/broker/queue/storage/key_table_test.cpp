@@ -18,11 +18,8 @@ KeyDigest digest_named(std::uint8_t name) {
 }
 
 DeduplicationKey key_at(Position position, std::uint8_t name, bool has_window = true) {
-  return {.position = position,
-          .accepted_at = 100,
-          .digest = digest_named(name),
-          .is_persistent = true,
-          .has_window = has_window};
+  return {
+      .position = position, .time = 100, .digest = digest_named(name), .is_persistent = true, .has_window = has_window};
 }
 
 std::vector<DeduplicationKey> keys_of(const KeyTable& table) {
@@ -35,13 +32,13 @@ std::vector<DeduplicationKey> keys_of(const KeyTable& table) {
 
 TEST_CASE("encoded keys keep their age on another clock, and a truncated encoding is invalid") {
   std::vector<DeduplicationKey> keys{key_at(7, 1), key_at(Position{1} << 50, 2, false)};
-  keys[1].accepted_at = 40;
+  keys[1].time = 40;
   keys[1].is_persistent = false;
   ByteBuffer encoded;
   encode_keys(keys, time_left_at({150}), encoded);
   std::vector<DeduplicationKey> decoded;
   REQUIRE(decode_keys(encoded.view(), time_left_at({1150}), decoded));
-  for (DeduplicationKey& key : keys) key.accepted_at += 1000;
+  for (DeduplicationKey& key : keys) key.time += 1000;
   CHECK(decoded == keys);
   CHECK_FALSE(decode_keys(encoded.view().substr(0, encoded.size() - 1), {}, decoded));
 }

@@ -91,9 +91,9 @@ TEST_CASE("the process of an unreachable node counts as ended when that is known
   CHECK(may_return(3));  // another process
   for (const std::uint32_t at : {1u, 2u})
     cluster.node(at).controller->on_port_refused(NodeId(3), cluster.node(3).identity.incarnation, cluster.now);
-  cluster.advance(900);
-  CHECK(may_return(3));
-  cluster.advance(300);
+  cluster.advance(1200);
+  CHECK(may_return(3));  // a refusal is no proof
+  cluster.advance(3000);
   CHECK_FALSE(may_return(3));
 }
 

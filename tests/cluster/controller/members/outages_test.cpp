@@ -49,19 +49,24 @@ TEST_CASE("a process that may return counts as ended after the configured time")
   CHECK(world.outages.ended_nodes(world.catalog, kPeer, 62'000).empty());
 }
 
-TEST_CASE("a process counts as ended when its port has refused connections for long enough") {
+TEST_CASE("a process whose port keeps refusing connections seems gone, but has not ended before net_ticktime") {
   OutagesFixture world;
+  const auto seems_gone_at = [&](Instant now) {
+    CHECK(world.outages.ended_nodes(world.catalog, kPeer, now).empty());
+    return world.outages.seems_gone(*world.catalog.node(kNode));
+  };
   world.outages.on_port_refused(kNode, 4, 0);
-  CHECK(world.outages.ended_nodes(world.catalog, kPeer, 1000).empty());
+  CHECK_FALSE(seems_gone_at(1000));
   world.outages.on_port_refused(kNode, 5, 1000);
-  CHECK(world.outages.ended_nodes(world.catalog, kPeer, 1999).empty());
-  CHECK(world.outages.ended_nodes(world.catalog, kPeer, 2000).size() == 1);
+  CHECK_FALSE(seems_gone_at(1999));
+  CHECK(seems_gone_at(2000));
+  CHECK(seems_gone_at(60'999));
 }
 
 TEST_CASE("a sign of life ends the guess that a process has ended") {
   OutagesFixture world;
   world.outages.on_port_refused(kNode, 5, 0);
-  REQUIRE(world.outages.ended_nodes(world.catalog, kPeer, 1000).size() == 1);
+  REQUIRE(world.outages.seems_ended(*world.catalog.node(kNode)));
   SUBCASE("a message") { world.outages.on_sign_of_life(kNode); }
   SUBCASE("a connection") { world.outages.on_connected(kNode, 5, 5, 1000); }
   CHECK(world.outages.ended_nodes(world.catalog, kPeer, 1000).empty());
@@ -73,11 +78,11 @@ TEST_CASE("a process has ended when another one of its node connects, unless it 
   const broker::NodeDefinition& node = *world.catalog.node(kNode);
   world.outages.on_connected(kNode, 6, 5, 1000);
   world.outages.on_sign_of_life(kNode);
-  CHECK(world.outages.has_ended(node));
+  CHECK_FALSE(world.outages.down_command(node).may_return);
   CHECK_FALSE(world.outages.was_replaced_long_ago(node, 2999));
   CHECK(world.outages.was_replaced_long_ago(node, 3000));
   world.outages.on_connected(kNode, 5, 5, 3000);
-  CHECK_FALSE(world.outages.has_ended(node));
+  CHECK(world.outages.down_command(node).may_return);
 }
 
 TEST_CASE("changes wait for two seconds after the loss of the quorum, however often it is reported") {

@@ -28,11 +28,7 @@ EverydayWork::EverydayWork(World& world, std::uint64_t seed) : Script(world, see
 
 void EverydayWork::run() {
   if (!form_cluster()) return;
-  broker::PolicyDefinition policy;
-  policy.name = policy.pattern = "mirrored";
-  policy.definition.set("ha-mode", std::string_view("all"));
-  policy.definition.set("ha-sync-mode", std::string_view("automatic"));
-  propose(broker::SetPolicy{"/", std::move(policy)});
+  mirror_queues("mirrored");
   if (is_pair() && !node(1).disc() && rng_.one_in(4)) return run_restored_disc_node();
   if (is_pair() && rng_.one_in(5)) return run_deletion_during_split_brain();
   if (rng_.one_in(10)) return run_absent_sole_member();
@@ -294,8 +290,9 @@ void EverydayWork::run_redeclaration_during_cut() {
   expect_all_messages(flow);
 }
 
-// A script publishes to a queue of its own node and exits. Its first message has no route, so the others wait behind
-// it. Then either the cut outlasts the timeout for closing a connection, or the node is stopped.
+// A script publishes to a queue of its own node and exits. Its first message has no route, or names an exchange that
+// only the other nodes know, which holds up the others. Then either the cut outlasts the timeout for closing a
+// connection, or the node is stopped.
 void EverydayWork::run_exit_during_cut() {
   ++world_.checks_.counts["exits during a cut"];
   constexpr std::size_t kMessages = 200;
@@ -305,8 +302,14 @@ void EverydayWork::run_exit_during_cut() {
   ScriptedClient& script = connect("script", cut_off.index);
   if (sim.failed() || !converge()) return;
   isolate(cut_off);
-  world_.run_until(sim.now + 2 * kSecond);
-  script.publish({"nowhere"});
+  world_.run_until(sim.now + 4 * kSecond);
+  broker::ExchangeDefinition exchange;
+  exchange.vhost = node(0).shard->catalog().find_vhost("/")->id;
+  exchange.name = "new";
+  exchange.type = "fanout";
+  propose(broker::DeclareExchange{exchange});
+  const bool has_new_exchange = !rng_.one_in(3);
+  script.publish({.routing_key = "nowhere", .exchange = has_new_exchange ? "new" : ""});
   // The larger messages are more than the node reads ahead.
   script.publish({"local", kMessages, rng_.one_in(2) ? std::size_t{2000} : 0});
   const bool is_stopped = rng_.one_in(2);
@@ -322,22 +325,10 @@ void EverydayWork::run_exit_during_cut() {
   if (converge()) expect_messages(kLosesNoMessage, kResumesWithin, start_consumer("local", any_node()), kMessages);
 }
 
-void EverydayWork::isolate(const Member& member) {
-  world_.sim_.log("{} is cut off", member.identity.name);
-  for (const auto& other : world_.members_)
-    if (other->index != member.index) world_.network_.cut_both(member.index, other->index);
-}
-
 EverydayWork::Flow EverydayWork::start_flow(std::string queue, broker::QueueType type, MemberIndex client_node,
                                             bool consumes, amqp::Table arguments) {
   declare(queue, any_node(), std::move(arguments), type);
-  const auto is_replicated = [&] {
-    return std::ranges::all_of(world_.members_, [&, id = id_of(queue)](const auto& member) {
-      const broker::QueueDefinition* definition = member->shard->catalog().queue(id);
-      return definition != nullptr && definition->in_sync.size() + 1 == world_.members_.size();
-    });
-  };
-  expect(kAnswered, kSetUpWithin, is_replicated, "a queue lacks a replica");
+  wait_for_replicas(queue);
   Flow flow{queue, connect(queue + " publisher", client_node)};
   if (consumes) flow.consumer = &start_consumer(queue, client_node);
   return flow;

@@ -48,7 +48,6 @@ class EverydayWork : private Script {
   void publish_for(Micros time, const std::vector<Flow>& flows);
   // The node stays away until end_absences(), or for kAbsentFor if it is paused.
   void begin_absence(Member& absent, Absence absence, const std::vector<Flow>& flows);
-  void isolate(const Member& member);
   void end_absences();
   // The deletion may succeed or be refused.
   void try_deletion_if_empty(const std::string& queue, MemberIndex client_node);

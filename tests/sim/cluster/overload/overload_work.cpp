@@ -40,7 +40,7 @@ void OverloadWork::run() {
     case Kind::stuck_target: return run_stuck_target();
     case Kind::full_disk: return run_full_disk();
     case Kind::paused_node: return run_paused_node();
-    case Kind::memory_alarm: return rng_.one_in(10) ? run_hoarder() : run_memory_alarm();
+    case Kind::memory_alarm: return run_memory_alarm();
     case Kind::message_job: return run_message_job();
     case Kind::backup: return run_backup();
     case Kind::long_replay: return run_long_replay();

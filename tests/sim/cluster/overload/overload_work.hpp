@@ -36,7 +36,6 @@ class OverloadWork : private Script {
   void run_full_disk();
   void run_paused_node();
   void run_memory_alarm();
-  void run_hoarder();
   void run_message_job();
   void run_backup();
   void run_long_replay();

@@ -222,29 +222,6 @@ void OverloadWork::run_memory_alarm() {
     expect_messages(kLosesNothing, kRecoversWithin, consumer, 200);
 }
 
-// The records of a consumer's unacked messages keep the alarm of the queue's owner in effect.
-void OverloadWork::run_hoarder() {
-  constexpr std::size_t kMessages = 17'000;
-  constexpr std::uint64_t kUsedBytes = 50 << 20;
-  SimContext& sim = world_.sim_;
-  ++world_.checks_.counts["hoarding consumers"];
-  Member& owner = node(any_node());
-  declare("hoarded", owner.index);
-  ScriptedClient& publisher = connect("publisher", owner.index);
-  ScriptedClient& hoarder = connect("hoarder", any_node());
-  if (sim.failed()) return;
-  hoarder.consume("hoarded", false);
-  publisher.publish({.routing_key = "hoarded", .count = kMessages, .is_persistent = false});
-  if (!expect_messages(kLosesNothing, 100 * kRecoversWithin, hoarder, kMessages)) return;
-  hoarder.expect_close();
-  for (int second = 0; second < 30 && !hoarder.has_hung_up; ++second) {
-    world_.feed_all_shards(owner,
-                           shard::ResourceUsage{kUsedBytes, 1ull << 40, shard::ResourceLimits{kUsedBytes - 64, 0}});
-    world_.run_until(sim.now + kSecond);
-  }
-  if (!hoarder.has_hung_up) sim.fail("no memory alarm lasts for ever", "the consumer that holds the memory stays");
-}
-
 void OverloadWork::damage_replica(QueueId id) {
   const broker::QueueDefinition& queue = *node(0).shard->catalog().queue(id);
   const mirror::Mirror* replica = node(any_node()).host_of(queue).mirrors().find(id);

@@ -35,11 +35,7 @@ RetryWork::RetryWork(World& world, std::uint64_t seed)
 void RetryWork::run() {
   SimContext& sim = world_.sim_;
   if (!form_cluster()) return;
-  broker::PolicyDefinition policy;
-  policy.name = policy.pattern = "mirrored";
-  policy.definition.set("ha-mode", std::string_view("all"));
-  policy.definition.set("ha-sync-mode", std::string_view("automatic"));
-  propose(broker::SetPolicy{"/", std::move(policy)});
+  mirror_queues("mirrored");
   for (std::uint64_t left = 1 + rng_.below(2); left > 0 && !sim.failed(); --left) add_flow();
   if (!converge()) return;
   for (std::size_t client = 0; client < world_.connections_.size(); ++client) world_.schedule(0, 0, ClientTurn{client});

@@ -57,6 +57,30 @@ void Script::bind(std::string_view exchange, std::string_view destination, std::
   propose(broker::Bind{vhost, std::string(exchange), kind, std::string(destination), std::string(key), {}});
 }
 
+void Script::mirror_queues(std::string_view pattern) {
+  broker::PolicyDefinition policy;
+  policy.name = policy.pattern = pattern;
+  policy.definition.set("ha-mode", std::string_view("all"));
+  policy.definition.set("ha-sync-mode", std::string_view("automatic"));
+  propose(broker::SetPolicy{"/", std::move(policy)});
+}
+
+bool Script::wait_for_replicas(std::string_view queue) {
+  const auto is_replicated = [&] {
+    return std::ranges::all_of(world_.members_, [&, id = id_of(queue)](const auto& member) {
+      const broker::QueueDefinition* definition = member->shard->catalog().queue(id);
+      return definition != nullptr && definition->in_sync.size() + 1 == world_.members_.size();
+    });
+  };
+  return expect(kAnswered, kSetUpWithin, is_replicated, "a queue lacks a replica");
+}
+
+void Script::isolate(const Member& member) {
+  world_.sim_.log("{} is cut off", member.identity.name);
+  for (const auto& other : world_.members_)
+    if (other->index != member.index) world_.network_.cut_both(member.index, other->index);
+}
+
 QueueId Script::id_of(std::string_view name) const {
   const broker::Catalog& catalog = node(0).shard->catalog();
   const broker::QueueDefinition* queue = catalog.find_queue(catalog.find_vhost("/")->id, name);

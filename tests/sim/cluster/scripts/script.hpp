@@ -31,6 +31,12 @@ class Script {
                broker::QueueType type = broker::QueueType::classic);
   void bind(std::string_view exchange, std::string_view destination, std::string_view key,
             broker::DestinationKind kind = broker::DestinationKind::queue);
+  // Sets a policy that mirrors the classic queues whose names match the pattern to all nodes.
+  void mirror_queues(std::string_view pattern);
+  // Returns false if the queue has no in-sync replica on some node in time.
+  bool wait_for_replicas(std::string_view queue);
+  // Cuts all links of the node.
+  void isolate(const Member& member);
   QueueId id_of(std::string_view queue) const;
   ScriptedClient& connect(std::string name, MemberIndex node);
   void send_output(ScriptedClient& client);

@@ -39,6 +39,9 @@ std::string ScriptedClient::take_output() {
 void ScriptedClient::publish(const Publishes& publishes) {
   amqp::Properties properties;
   if (publishes.is_persistent) properties.delivery_mode = amqp::kPersistent;
+  if (!publishes.expiration.empty()) properties.expiration = publishes.expiration;
+  properties.has_headers = !publishes.key.empty();
+  if (properties.has_headers) properties.headers.set("x-deduplication-header", std::string_view(publishes.key));
   ByteBuffer encoded;
   amqp::encode_properties(properties, encoded);
   sim_.log("{} publishes {} messages to {}", name_, publishes.count, publishes.routing_key);
@@ -51,15 +54,26 @@ void ScriptedClient::publish(const Publishes& publishes) {
   }
 }
 
-void ScriptedClient::declare(std::string_view queue) {
+void ScriptedClient::declare(std::string_view queue, bool is_durable) {
   sim_.log("{} declares {}", name_, queue);
   has_declared_ = false;
-  wire_->send(kChannel, amqp::QueueDeclare{.queue = queue, .durable = true});
+  wire_->send(kChannel, amqp::QueueDeclare{.queue = queue, .durable = is_durable});
 }
 
 void ScriptedClient::consume(std::string_view queue, bool acks) {
   acks_ = acks;
   wire_->send(kChannel, amqp::BasicConsume{.queue = queue});
+}
+
+void ScriptedClient::read_stream(std::string_view stream) {
+  wire_->send(kChannel, amqp::BasicQos{.prefetch_count = 100});
+  wire_->send(kChannel, amqp::BasicConsume{.queue = stream, .arguments = {{{"x-stream-offset", "first"}}}});
+}
+
+void ScriptedClient::start_acking() {
+  sim_.log("{} acks its deliveries", name_);
+  acks_ = true;
+  wire_->send(kChannel, amqp::BasicAck{.delivery_tag = last_tag_, .multiple = true});
 }
 
 void ScriptedClient::on_method(ChannelNumber, const amqp::Method& method) {
@@ -74,21 +88,23 @@ void ScriptedClient::on_method(ChannelNumber, const amqp::Method& method) {
     has_hung_up = is_refusal_expected_;
     if (!has_hung_up) sim_.fail(kOnlySlows, "the channel of {} is closed: {}", name_, error->reply_text);
   } else if (const auto* nack = std::get_if<BasicNack>(&method)) {
-    if (!nacks_) return sim_.fail(kOnlySlows, "{} gets a nack for its publish {}", name_, nack->delivery_tag);
-    *nacks_ += settle(nack->delivery_tag, nack->multiple);
+    if (!are_nacks_expected_)
+      return sim_.fail(kOnlySlows, "{} gets a nack for its publish {}", name_, nack->delivery_tag);
+    settle(nack->delivery_tag, nack->multiple, true);
   } else if (std::holds_alternative<BasicCancel>(method)) {
     sim_.fail(kOnlySlows, "the consumer of {} is cancelled", name_);
   } else if (std::holds_alternative<QueueDeclareOk>(method)) {
     has_declared_ = true;
   } else if (const auto* ack = std::get_if<BasicAck>(&method)) {
-    settle(ack->delivery_tag, ack->multiple);
+    settle(ack->delivery_tag, ack->multiple, false);
   }
 }
 
-std::size_t ScriptedClient::settle(std::uint64_t sequence, bool is_multiple) {
-  const std::size_t before = unconfirmed_.size();
-  unconfirmed_.erase(unconfirmed_.lower_bound(is_multiple ? 0 : sequence), unconfirmed_.upper_bound(sequence));
-  return before - unconfirmed_.size();
+void ScriptedClient::settle(std::uint64_t sequence, bool is_multiple, bool is_nack) {
+  const auto first = unconfirmed_.lower_bound(is_multiple ? 0 : sequence);
+  const auto end = unconfirmed_.upper_bound(sequence);
+  if (is_nack) nacked_.insert(first, end);
+  unconfirmed_.erase(first, end);
 }
 
 void ScriptedClient::on_content(ChannelNumber channel, const amqp::Method& method, std::string_view,
@@ -99,6 +115,7 @@ void ScriptedClient::on_content(ChannelNumber channel, const amqp::Method& metho
   sim_.log("{} gets message {}{}", name_, number, delivery.redelivered ? " again" : "");
   if (received_.insert(number).second) has_kept_order_ &= number == *received_.rbegin();
   if (!delivery.redelivered) has_unflagged_repeat_ |= !unflagged_.insert(number).second;
+  last_tag_ = delivery.delivery_tag;
   if (acks_) wire_->send(channel, amqp::BasicAck{.delivery_tag = delivery.delivery_tag});
 }
 

@@ -37,6 +37,8 @@ class ScriptedClient final : public Connection, WireListener {
     std::size_t body_bytes = 0;  // at least those of the message's number
     std::string_view exchange = {};
     bool is_persistent = true;
+    std::string key = {};              // for deduplication; empty: none
+    std::string_view expiration = {};  // empty: none
   };
   // The messages of a client are numbered from 0, in the order of publishing. Requires: is_open().
   void publish(const Publishes& publishes);
@@ -44,23 +46,28 @@ class ScriptedClient final : public Connection, WireListener {
   bool is_confirmed() const { return unconfirmed_.empty(); }
   bool is_confirmed(std::size_t number) const { return number < published_ && !unconfirmed_.contains(number + 1); }
   // From now on, a nack answers a publish like a confirm, and is counted.
-  void expect_nacks() { nacks_ = 0; }
-  std::size_t nacks() const { return nacks_.value_or(0); }
+  void expect_nacks() { are_nacks_expected_ = true; }
+  std::size_t nacks() const { return nacked_.size(); }
+  bool is_nacked(std::size_t number) const { return nacked_.contains(number + 1); }
   // From now on, connection.close ends the client, and is no violation.
   void expect_close() { is_close_expected_ = true; }
   // From now on, channel.close ends the client, and is no violation.
   void expect_refusal() { is_refusal_expected_ = true; }
 
-  // Declares a durable classic queue. Requires: is_open().
-  void declare(std::string_view queue);
+  // Declares a classic queue. Requires: is_open().
+  void declare(std::string_view queue, bool is_durable = true);
   bool has_declared() const { return has_declared_; }
   // Deletes a queue. Requires: is_open().
   void remove(std::string_view queue, bool if_empty = false) {
     wire_->send(kChannel, amqp::QueueDelete{.queue = queue, .if_empty = if_empty});
   }
+  void purge(std::string_view queue) { wire_->send(kChannel, amqp::QueuePurge{.queue = queue}); }
 
   // Requires: is_open().
   void consume(std::string_view queue, bool acks = true);
+  void read_stream(std::string_view stream);
+  // Acks all deliveries so far, and each later one. Requires: it has received one, and acked none.
+  void start_acking();
   // The number of different messages that it has received.
   std::size_t received() const { return received_.size(); }
   bool has_received(std::size_t number) const { return received_.contains(number); }
@@ -76,8 +83,7 @@ class ScriptedClient final : public Connection, WireListener {
   void on_content(ChannelNumber channel, const amqp::Method& method, std::string_view properties,
                   std::string_view body) override;
   void on_protocol_error(std::string_view what) override;
-  // Records a confirm or nack, and returns the number of publishes that it answers.
-  std::size_t settle(std::uint64_t sequence, bool is_multiple);
+  void settle(std::uint64_t sequence, bool is_multiple, bool is_nack);
 
   SimContext& sim_;
   const std::string name_;
@@ -86,10 +92,12 @@ class ScriptedClient final : public Connection, WireListener {
   std::string unsent_;  // taken from wire_, and not yet from this client
   std::size_t published_ = 0;
   std::set<std::uint64_t> unconfirmed_;  // sequence numbers
-  std::optional<std::size_t> nacks_;     // none: they are not expected
+  std::set<std::uint64_t> nacked_;       // likewise
+  std::uint64_t last_tag_ = 0;
   std::set<std::size_t> received_;
   std::set<std::size_t> unflagged_;  // the messages that have arrived without the redelivered flag
   bool is_open_ = false;
+  bool are_nacks_expected_ = false;
   bool is_close_expected_ = false;
   bool is_refusal_expected_ = false;
   bool has_declared_ = false;

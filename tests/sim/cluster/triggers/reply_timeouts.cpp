@@ -8,6 +8,7 @@ namespace {
 constexpr Micros kReplyCheckEach = 100 * kMilli;
 // A node waits ten seconds for the controller to decide on a proposal.
 constexpr Micros kPatience = 10'500 * kMilli;
+constexpr Micros kRevocationMargin = 4 * kSecond;
 // If the controller cannot commit for longer than the cluster needs to force a recovery, the node rejects proposals. It
 // checks this at intervals.
 constexpr Micros kRefusedWithin = 2400 * kMilli;
@@ -37,12 +38,15 @@ void World::on_event(Member&, CheckTimeouts& event) {
     const Member& member = *members_[by.first];
     if (!member.up() || member.frozen(sim_.now)) continue;
     const Micros since = std::max(request.at, member.thawed_at);
-    if (sim_.now > since + kPatience)
+    // Once a revocation is in effect here, its reply waits for the nodes that are absent.
+    const bool awaits_nodes = request.revokes_access &&
+                              !ClusterChecks::exists_in(member.shard->catalog(), checks_.entities()[request.entity]);
+    if (sim_.now > since + kPatience + (awaits_nodes ? timeouts_.ended_after_ms * kMilli + kRevocationMargin : 0))
       return sim_.fail("requests get a reply in time", "{} has not replied for {} ms", member.identity.name,
                        (sim_.now - since) / kMilli);
     const bool hopeless =
         member.rejects_since >= 0 && sim_.now > std::max(since, member.rejects_since) + kRefusedWithin;
-    if (hopeless)
+    if (hopeless && !awaits_nodes)
       return sim_.fail("impossible requests are rejected in time", "{} neither commits nor rejects a request",
                        member.identity.name);
   }
