@@ -106,6 +106,21 @@ tests:
       - {expr: *firing, eval_time: 5m, exp_samples: [{labels: '{alertname="WarrenMessagesLost"}', value: 1}]}
       - {expr: *firing, eval_time: 16m}
 
+  - name: an alarm between two scrapes and a closed connection are reported for ten minutes
+    interval: 1m
+    input_series:
+      - {series: 'up{job="warren", instance="a"}', values: 1x20}
+      - {series: 'rabbitmq_alarms_raised_total{job="warren", instance="a"}', values: 0x4 1x15}
+      - {series: 'rabbitmq_connections_closed_for_limit_total{job="warren", instance="a"}', values: 2x4 3x15}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 4m}
+      - expr: *firing
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="WarrenRecentAlarm", instance="a"}', value: 1}
+          - {labels: '{alertname="WarrenConnectionClosedForLimit", instance="a"}', value: 1}
+      - {expr: *firing, eval_time: 16m}
+
   - name: a certificate is reported from 14 days before its end
     interval: 1m
     input_series:

@@ -135,6 +135,22 @@ groups:
             The log identifies the queue. For five minutes after the loss, `warrenctl doctor` also suggests how to prevent further
             losses.
 
+      - alert: WarrenRecentAlarm
+        expr: increase(rabbitmq_alarms_raised_total{job="warren"}[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has raised an alarm in the last ten minutes."
+          description: >-
+            Clients were blocked while the alarm lasted. For an hour afterwards, `warrenctl doctor` shows which resource was short.
+
+      - alert: WarrenConnectionClosedForLimit
+        expr: increase(rabbitmq_connections_closed_for_limit_total{job="warren"}[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has closed a connection that exceeded a limit."
+          description: >-
+            For an hour afterwards, `warrenctl doctor` names the client and the limit. Fix the application, or raise the limit.
+
       - alert: WarrenMemberNotInSync
         expr: max by (job) (rabbitmq_queue_members{job="warren"} - rabbitmq_queue_members_in_sync{job="warren"}) > 0
         for: 20m

@@ -1,0 +1,65 @@
+"""A client that holds too much memory is slowed down, and operators learn of every alarm and closure."""
+
+import contextlib
+
+import pytest
+
+from tests.support.amqp.expectations import Timeout
+from tests.support.amqp.frames import method_bytes
+from tests.support.api import metric
+from tests.support.clients import confirming
+from tests.support.doctor import find
+from tests.support.operated import operated
+from tests.support.waiting import PATIENCE, wait_for
+
+# With the least share of a vhost, a connection may hold 65,535 deliveries, and a consumer's window has 20,000 more.
+SMALL_WATERMARK = "vm_memory_high_watermark.absolute = 250MB"
+BACKLOG = 100_000
+
+
+@pytest.mark.parametrize("queue_type", ["classic", "quorum"])
+def test_consumer_without_acks_is_paused(cluster, queue_type):
+    """A consumer that acks nothing stops receiving at its limit, also from another node. It keeps its connection,
+    doctor and list_consumers say why it is idle, and an ack resumes it."""
+    a, b = cluster.form("disc", "disc", options=(*cluster.configured(SMALL_WATERMARK), "--shards", "4"))
+    a.declare(queue="q", durable=True, arguments={"x-queue-type": queue_type})
+    publisher = confirming(a.channel())
+    for _ in range(BACKLOG):
+        publisher.publish("q")
+    assert all(publisher.outcomes(BACKLOG, within=10 * PATIENCE))
+    consumer = b.channel()
+    consumer.consume("q")
+    received = 0
+    while not (findings := find(b, "unacked_limit")):
+        assert received < BACKLOG, "the consumer holds the whole backlog"
+        with contextlib.suppress(Timeout):
+            while consumer.next(within=0.3):
+                received += 1
+    assert "close_connection" in findings[0]["remedies"][1]["commands"][0]
+    assert "unacknowledged" in b.rows("list_consumers", "idle_reason")[0]["idle_reason"]
+    assert publisher.ready("q") > 0, "the rest of the backlog"
+    consumer.send("basic.ack", delivery_tag=received, multiple=True)
+    wait_for(lambda: publisher.ready("q") == 0, what="the consumer gets the rest")
+
+
+def test_short_alarm_is_reported(cluster):
+    """An alarm that has ended is counted in a metric, shown by doctor and listed in cluster_report."""
+    (node,) = operated(cluster, ("rabbit",))
+    node.ctl("set_vm_memory_high_watermark", "absolute", 1)
+    wait_for(lambda: node.ctl_code("check_alarms") != 0, what="the alarm is raised")
+    node.ctl("set_vm_memory_high_watermark", 0.4)
+    wait_for(lambda: node.ctl_code("check_alarms") == 0, what="the alarm clears")
+    assert metric(node, "rabbitmq_alarms_raised_total") == 1
+    assert "MB are in use" in wait_for(lambda: find(node, "recent_alarm"), what="doctor shows the alarm")[0]["text"]
+    node.ctl("cluster_report", output="This node raised its memory alarm")
+
+
+def test_closure_for_a_limit_is_reported(cluster):
+    """A connection that is closed for a limit is counted in a metric, shown by doctor and listed in cluster_report."""
+    (node,) = operated(cluster, ("rabbit",), "channel_max_per_node = 1\n")
+    connection = node.channel().connection
+    connection.send(method_bytes(2, "channel.open"))
+    connection.expect_connection_error(530)
+    wait_for(lambda: metric(node, "rabbitmq_connections_closed_for_limit_total") == 1, what="the closure is counted")
+    wait_for(lambda: find(node, "connection_closed_for_limit"), what="doctor shows the closure")
+    node.ctl("cluster_report", output="closed a connection that had exceeded a limit")
