@@ -155,7 +155,7 @@ void Session::on_method(Channel& channel, std::string_view payload, SessionConte
   if (channel.awaiting == ChannelWait::none && channel.deferred.empty()) return run_method(channel, payload, context);
   if (id == amqp::ChannelClose::id) {
     MethodContext ctx{session_, channel, context};
-    withhold_no_ack_deliveries(ctx);
+    withhold_deliveries(ctx);
   }
   defer_method(channel, std::string(payload), payload.size(), context);
 }

@@ -70,8 +70,8 @@ std::optional<std::span<const QueueRef>> ProvisionalRoutes::search(ProvisionalRo
   if (may_resume && search_.walk != nullptr && search_.route == &route)
     return context.router.resume(*search_.walk, context.rng, context.work);
   const VhostDefinition* vhost = context.catalog.find_vhost(route.vhost);
-  const Exchange* exchange =
-      vhost == nullptr ? nullptr : context.catalog.find_exchange(vhost->id, route.message->exchange());
+  const bool has_vhost = vhost != nullptr && vhost->id == route.vhost_id;
+  const Exchange* exchange = has_vhost ? context.catalog.find_exchange(vhost->id, route.message->exchange()) : nullptr;
   search_ = {};
   if (exchange == nullptr) return std::span<const QueueRef>();
   search_.route = &route;

@@ -28,7 +28,9 @@ struct SessionContext;
 struct ProvisionalRoute {
   MessageRef message;
   std::vector<std::string> extra_keys;  // CC and BCC
-  std::string vhost;                    // by name, because another generation may have given its id to another vhost
+  // Both must match: a vhost may be created again, and another generation may have given its id to another one.
+  VhostId vhost_id;
+  std::string vhost;
   SessionRef publisher;
   ChannelRef channel;
   std::vector<QueueId> reached = {};     // ascending; for a partitioned queue, its whole_id()

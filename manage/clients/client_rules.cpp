@@ -21,13 +21,14 @@ void find_session_problems(const SessionListing& listing, ProblemList& problems)
   if (!is_at_limit) return;
   problems.add("unacked_limit", Severity::warning, [&] {
     const std::string pid = session_pid(node_name(listing.catalog, session.self.node), session.self.id);
+    Remedy close{"Or close the connection. Its unacked messages will be requeued.",
+                 {ctl_command({"close_connection"}, {pid, "too many unacknowledged messages"})}};
+    close.loss = "its exclusive queues and uncommitted transactions";
     return Problem{
         .text = fmt::format("Connection '{}' holds {} unacked messages, which use up its share of the memory of its "
                             "node. It receives no more messages until it acknowledges some.",
                             session.client.name, session.unacked),
-        .remedies = {{"Make the application acknowledge its messages, and set a prefetch limit."},
-                     {"Or close the connection. Its unacked messages will be requeued.",
-                      {ctl_command({"close_connection"}, {pid, "too many unacknowledged messages"})}}},
+        .remedies = {{"Make the application acknowledge its messages, and set a prefetch limit."}, close},
         .vhost = session.vhost_name,
         .objects = {{ProblemObject::Type::connection, session.client.name}}};
   });

@@ -45,7 +45,7 @@ constexpr FaultRule kFaultRules[] = {
      "changes. A third node or a witness prevents a split brain. This finding clears after a day.",
      nullptr},
     {LastingFault::alarm_raised, "recent_alarm", Severity::notice,
-     "Clients were blocked while the alarm lasted. If it recurs, find its cause (docs/guides/troubleshooting.md). This "
+     "An alarm blocks clients while it lasts. If it recurs, find its cause (docs/guides/troubleshooting.md). This "
      "finding clears an hour after the last such alarm.",
      nullptr},
     {LastingFault::closed_for_limit, "connection_closed_for_limit", Severity::warning,

@@ -62,8 +62,9 @@ void Timeline::add(const LogLine& line, const Now& now) {
 
 void Timeline::add_frequent(std::string text, WallMs time) {
   constexpr WallMs kJoinedWithin_ms = 600'000;
-  for (std::size_t i = entries_.size(); i-- > 0 && time - entries_[i].time < kJoinedWithin_ms;)
-    if (entries_[i].text == text) {
+  for (std::size_t i = entries_.size(); i-- > 0;)
+    if (entries_[i].text == text && time - entries_[i].time < kJoinedWithin_ms) {
+      entries_[i].time = time;
       ++entries_[i].repeats;
       return;
     }
@@ -95,7 +96,7 @@ manage::Rows Timeline::rows() const {
     const std::string queues = !entry.to                ? ""
                                : entry.more_queues == 0 ? "1 queue "
                                                         : fmt::format("{} queues ", entry.more_queues + 1);
-    const std::string repeats = entry.repeats == 0 ? "" : fmt::format(" ({} times in ten minutes)", entry.repeats + 1);
+    const std::string repeats = entry.repeats == 0 ? "" : fmt::format(" (the last of {} times)", entry.repeats + 1);
     // The rows of all shards are merged.
     rows.push_back({fmt::format("{:020}{:03}", std::numeric_limits<WallMs>::max() - entry.time, rows.size()),
                     {{"time", entry.time}, {"text", queues + entry.text + repeats}}});

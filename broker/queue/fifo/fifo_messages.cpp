@@ -138,6 +138,14 @@ void FifoMessages::add_rejected_paged(Level level, Position position) {
 
 // ---- contents ----
 
+Position FifoMessages::last_delivered() const {
+  Position last = 0;
+  for (std::size_t index = 0; storage_ != nullptr && index < ready_.level_count(); ++index)
+    if (const auto level = static_cast<Level>(index); ready_.level(level).size() != 0 || unacked_.size() != 0)
+      last = std::max(last, storage_->last_delivered(level));
+  return last;
+}
+
 void FifoMessages::set_mirrored(bool on) {
   const bool begins = !std::exchange(mirrored_, on) && on;
   if (on || storage_ != nullptr) storage().set_mirrored(on);

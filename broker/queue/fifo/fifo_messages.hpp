@@ -80,7 +80,7 @@ class FifoMessages final : public QueueMessages {
   bool was_delivered(Level level, Position position) const {
     return storage_ != nullptr && storage_->was_delivered(level, position);
   }
-  Position last_delivered() const { return storage_ == nullptr ? 0 : storage_->last_delivered(); }
+  Position last_delivered() const;
   void record_count(Position position, std::uint32_t count) {
     storage().on_counted({position, position, count}, durable_);
   }

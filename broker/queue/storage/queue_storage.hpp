@@ -64,8 +64,8 @@ class QueueStorage {
   bool was_delivered(Level level, Position position) const {
     return level < delivered_.size() && position <= delivered_[level];
   }
-  // The highest delivered position of any level; zero: none.
-  Position last_delivered() const { return delivered_.empty() ? 0 : std::ranges::max(delivered_); }
+  // Zero: none.
+  Position last_delivered(Level level) const { return level < delivered_.size() ? delivered_[level] : 0; }
   void restore_delivered(std::vector<Position> marks) { delivered_ = std::move(marks); }
   // The current time on the clock that the queue's deadlines use on disk. See QueueMessages::stored_time().
   Now stored_time(const Now& now) const { return clock_ == nullptr ? now : clock_->at(now.instant_ms); }

@@ -174,7 +174,7 @@ struct Channel {
 
   ChannelRef ref;
   bool closing = false;            // channel.close was sent; only close and close-ok are processed
-  bool is_close_waiting = false;   // see withhold_no_ack_deliveries()
+  bool is_close_waiting = false;   // see withhold_deliveries()
   bool has_failed_commit = false;  // a queue has rejected a publish, so the acks of the transaction were withheld
   ChannelMode mode = ChannelMode::plain;
   bool unflushed = false;      // is in SessionState::unflushed
@@ -208,6 +208,7 @@ struct Channel {
   std::size_t consumer_bytes = 0;                  // the sum of their consumer_footprint_bytes()
   std::map<std::string, ConsumerId, std::less<>> consumer_tags;
   UnackedDeliveries unacked;
+  Ring<BufferedAck> parked_acks;            // they take effect when `unplaced` is zero
   std::vector<ConsumerId> due_consumers;    // consumers with enough bytes for a window update
   std::vector<std::string> cancelled_tags;  // of consumers cancelled in this step
   std::uint64_t delivery_tag = 0;           // the last one used
@@ -228,9 +229,7 @@ struct Channel {
   }
   bool has_reply_tag(std::string_view tag) const { return reply_consumer && reply_consumer->tag == tag; }
   // Whether the consumer must stay paused, whatever the shared prefetch limit allows.
-  bool withholds_from(const ChannelConsumer& consumer) const {
-    return (is_close_waiting && consumer.no_ack) || consumer.starts_at_limit;
-  }
+  bool withholds_from(const ChannelConsumer& consumer) const { return is_close_waiting || consumer.starts_at_limit; }
   // The consumer that the method in progress adds or cancels, and whose failure it handles.
   ConsumerId pending_consumer() const {
     return awaiting == ChannelWait::queue_reply ? pending_request.consumer : ConsumerId{};

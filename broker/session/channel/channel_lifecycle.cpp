@@ -61,9 +61,11 @@ std::optional<ProtocolError> ChannelLifecycle::close(Channel& channel, bool conn
   channel.method_id = amqp::ChannelClose::id;
   if (channel.unplaced != 0 && !session_.is_closed_by_broker) {
     channel.awaiting = ChannelWait::cluster;
-    withhold_no_ack_deliveries(ctx);
+    withhold_deliveries(ctx);
     return {};
   }
+  // The client may have opened the channel again, and published on it, before it closed its connection.
+  connection_ends &= channel.deferred.empty();
   if (cancel_auto_delete_consumers(ctx, !connection_ends)) return {};
   Ring<DeferredItem> later;
   if (!connection_ends) later = std::move(channel.deferred);
@@ -105,7 +107,7 @@ bool ChannelLifecycle::close_consuming() {
 void ChannelLifecycle::on_close_waiting() {
   channels_.for_each([&](Channel& channel) {
     MethodContext ctx{session_, channel, context_};
-    withhold_no_ack_deliveries(ctx);
+    withhold_deliveries(ctx);
   });
 }
 

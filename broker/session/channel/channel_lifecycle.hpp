@@ -28,7 +28,7 @@ class ChannelLifecycle {
   std::optional<amqp::ProtocolError> close(Channel& channel, bool connection_ends);
   // The connection ends: once all channels are idle, closes those with consumers. Returns whether all are idle.
   bool close_consuming();
-  // The connection ends, but a channel is not idle yet. See withhold_no_ack_deliveries().
+  // The connection ends, but a channel is not idle yet. See withhold_deliveries().
   void on_close_waiting();
   // Sends channel.close with the error. The channel keeps its number until the client answers.
   void fail(Channel& channel, const ClientError& error);

@@ -127,10 +127,10 @@ void cancel_consumer(MethodContext& ctx, ConsumerId id) {
   ctx.mark_unflushed();
 }
 
-void withhold_no_ack_deliveries(MethodContext& ctx) {
+void withhold_deliveries(MethodContext& ctx) {
   if (std::exchange(ctx.channel.is_close_waiting, true)) return;
   ctx.channel.consumers.for_each([&](ConsumerId, const ChannelConsumer& consumer) {
-    if (consumer.no_ack && consumer.handle) ctx.send(consumer.queue, Pause{consumer.handle, true});
+    if (consumer.handle) ctx.send(consumer.queue, Pause{consumer.handle, true});
   });
 }
 

@@ -33,10 +33,10 @@ void remove_consumer(MethodContext& ctx, ConsumerId id);
 // Removes a consumer, and notifies the client with basic.cancel at the end of the step.
 void cancel_consumer(MethodContext& ctx, ConsumerId id);
 
-// The client has sent a close, or lost its socket, but earlier methods still wait. Pauses the consumers without acks
-// for good: the client discards what it gets now (AMQP 0-9-1, channel.close), and these messages would not return to
-// their queues. They are not cancelled yet, because that could delete an auto-delete queue which those methods need.
-void withhold_no_ack_deliveries(MethodContext& ctx);
+// The client has sent a close, or lost its socket, but earlier methods still wait. Pauses the consumers for good: the
+// client discards what it gets now (AMQP 0-9-1, channel.close), so these messages would be lost or kept from others.
+// They are not cancelled yet, because that could delete an auto-delete queue which those methods need.
+void withhold_deliveries(MethodContext& ctx);
 
 // For a channel that closes: cancels its consumers of auto-delete queues, with `exclusive_too` also those of exclusive
 // ones. A queue that loses its last consumer replies when it is deleted, so the client can declare the name again as

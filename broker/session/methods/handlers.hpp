@@ -136,8 +136,10 @@ inline Get get_request(const MethodContext& ctx, const QueueDefinition& queue, b
 // meanwhile. The handler runs again when the probe is answered, or the node is missing.
 void request_removal(MethodContext& ctx, const QueueDefinition& queue, QueueCommand request);
 
-// Executes the acks that a transaction has buffered.
+// Executes acks that a transaction has buffered, or that were parked.
 void ack_buffered(MethodContext& ctx, const BufferedAck& buffered);
+// Removes such acks without effect, so that their deliveries are unacked again.
+void undo_acks(MethodContext& ctx, Ring<BufferedAck>& acks);
 
 // Requeues all unacked deliveries of the channel. Requires: the channel has no consumers.
 void requeue_all(MethodContext& ctx);

@@ -102,9 +102,9 @@ bool requeue_part(MethodContext& ctx, std::uint64_t tag) {
   return is_complete;
 }
 
-// Buffers the acks until tx.commit. The client cannot use their tags again.
-void buffer_acks(MethodContext& ctx, std::uint64_t tag, bool multiple, AckOutcome outcome, RequeueCause cause) {
-  Ring<BufferedAck>& acks = ctx.channel.transaction->acks;
+// Appends the acks to `acks`. The client cannot use their tags again.
+void buffer_acks(MethodContext& ctx, Ring<BufferedAck>& acks, std::uint64_t tag, bool multiple, AckOutcome outcome,
+                 RequeueCause cause) {
   std::size_t taken = 0;
   const auto take = [&](UnackedDelivery& entry) {
     if (taken++ % BufferedAck::kTagsMax == 0) acks.push_back({{}, outcome, cause});
@@ -131,13 +131,12 @@ MethodError ack_deliveries(MethodContext& ctx, std::uint64_t tag, bool multiple,
   UnackedDelivery* entry = everything ? nullptr : channel.unacked.find(tag);
   if (!everything && entry == nullptr) return unknown_tag(tag);
   if (channel.mode == ChannelMode::transactional) {
-    buffer_acks(ctx, tag, multiple, outcome, cause);
+    buffer_acks(ctx, channel.transaction->acks, tag, multiple, outcome, cause);
     return {};
   }
-  // The client may have published the result of this message, which is in no queue yet. If the broker is
-  // closing the connection, the message is requeued instead.
+  // The client may have published the result of this message, which is in no queue yet.
   if (channel.unplaced != 0 && outcome != AckOutcome::requeued) [[unlikely]] {
-    if (!ctx.session.is_closed_by_broker) channel.awaiting = ChannelWait::cluster;
+    buffer_acks(ctx, channel.parked_acks, tag, multiple, outcome, cause);
     return {};
   }
   if (multiple) return ack_up_to(ctx, tag, outcome);
@@ -202,6 +201,15 @@ void ack_buffered(MethodContext& ctx, const BufferedAck& buffered) {
   }
   ctx.channel.unacked.remove_acked();
   update_pauses(ctx);
+}
+
+void undo_acks(MethodContext& ctx, Ring<BufferedAck>& acks) {
+  while (!acks.empty()) {
+    const BufferedAck undone = acks.pop_front();
+    for (const std::uint64_t tag : undone.tags)
+      if (UnackedDelivery* entry = ctx.channel.unacked.find_buffered(tag))
+        ctx.channel.unacked.undo_buffered_ack(*entry);
+  }
 }
 
 MethodError on(MethodContext& ctx, const amqp::BasicAck& method) {

@@ -222,6 +222,7 @@ void dispatch_provisionally(MethodContext& ctx, IncomingPublish& publish, const 
   const RouteTargets& targets = ctx.step.route_targets;
   ProvisionalRoute route{.message = message,
                          .extra_keys = publish.extras ? publish.extras->extra_keys : std::vector<std::string>(),
+                         .vhost_id = ctx.session.vhost,
                          .vhost = ctx.session.vhost_name,
                          .publisher = ctx.session.self,
                          .channel = channel.ref,
@@ -408,6 +409,7 @@ void on_rerouted(MethodContext& ctx, const Rerouted& rerouted) {
     ctx.count(route.is_mandatory ? &MessageCounts::return_unroutable : &MessageCounts::drop_unroutable);
   if (is_unroutable && route.is_mandatory) return_unroutable(ctx, route.message);
   if (rerouted.was_unplaced && (rerouted.is_final || !route.reached.empty())) --channel.unplaced;
+  while (channel.unplaced == 0 && !channel.parked_acks.empty()) ack_buffered(ctx, channel.parked_acks.pop_front());
   const bool may_lack_queues =
       is_unroutable && !ctx.step.catalog.standing().allows(Activity::drop, ctx.step.now.instant_ms);
   if (is_open && rerouted.is_final) confirms.on_confirm(route.sequence, route.sequence, may_lack_queues);

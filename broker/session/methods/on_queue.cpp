@@ -125,7 +125,8 @@ MethodError check_dead_letter_permissions(MethodContext& ctx, const QueueDefinit
   return check_exchange_permission(ctx, Permission::write, *exchange->text());
 }
 
-MethodError declare_new(MethodContext& ctx, QueueDefinition wanted) {
+// Checks a declaration for which no queue exists, and adds the node's defaults to it.
+MethodError complete_declaration(MethodContext& ctx, QueueDefinition& wanted) {
   const SessionState& session = ctx.session;
   if (MethodError failure = check_dead_letter_permissions(ctx, wanted)) return failure;
   if (wanted.has_members() && !ctx.channel.generated_name.empty())
@@ -138,6 +139,12 @@ MethodError declare_new(MethodContext& ctx, QueueDefinition wanted) {
   if (wanted.arguments.find(kPartitionsArgument) != nullptr)
     if (MethodError failure = check_partitionable(wanted, session.vhost_name, ctx.step.catalog.feature_level()))
       return failure;
+  return {};
+}
+
+MethodError declare_new(MethodContext& ctx, QueueDefinition wanted) {
+  const SessionState& session = ctx.session;
+  if (MethodError failure = complete_declaration(ctx, wanted)) return failure;
   if (MethodError failure = check_queue_limit(ctx.step.catalog, wanted)) return failure;
   const QueuePlacement placement =
       place_queue(ctx.step.catalog, ctx.session.self, wanted, ctx.step.settings.queue_master_locator, ctx.step.rng);
@@ -220,7 +227,12 @@ MethodError on(MethodContext& ctx, const amqp::QueueDeclare& method) {
     }
     return declare_new(ctx, std::move(wanted));
   }
-  if (ctx.step.catalog.is_ending(*existing) && replace_ending_queue(ctx, *existing)) return {};
+  // The other partitions of a queue are on healthy nodes.
+  if (ctx.step.catalog.is_ending(*existing) && !existing->is_partition()) {
+    QueueDefinition successor = wanted;
+    if (MethodError failure = complete_declaration(ctx, successor)) return failure;
+    if (replace_ending_queue(ctx, *existing)) return {};
+  }
   if (MethodError failure = existing->has_members() ? MethodError() : check_owner_up(ctx, *existing)) return failure;
   if (MethodError failure = check_type_supported(*existing, session.vhost_name)) return failure;
   if (MethodError failure = check_equivalence(*existing, wanted, session.vhost_name,

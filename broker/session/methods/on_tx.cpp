@@ -98,10 +98,7 @@ void detach_commit(MethodContext& ctx) {
 
 void discard_transaction(MethodContext& ctx) {
   ChannelTransaction& transaction = *ctx.channel.transaction;
-  for (std::size_t i = 0; i < transaction.acks.size(); ++i)
-    for (const std::uint64_t tag : transaction.acks[i].tags)
-      if (UnackedDelivery* entry = ctx.channel.unacked.find_buffered(tag))
-        ctx.channel.unacked.undo_buffered_ack(*entry);
+  undo_acks(ctx, transaction.acks);
   if (transaction.publishes.size() > kDiscardedAtOnceMax)
     ctx.step.unfinished_commits.push_back({ctx.session.self, ctx.channel.ref, std::move(transaction.publishes), true});
   transaction = ChannelTransaction();

@@ -132,7 +132,7 @@ bool send_window_updates(MethodContext& ctx) {
     consumer->is_at_limit = is_at_limit && !consumer->no_ack;
     if (consumer->is_at_limit || (consumer->starts_at_limit && !consumer->handle)) return false;
     consumer->window_update_due = false;
-    if (std::exchange(consumer->starts_at_limit, false) && !consumer->paused)
+    if (std::exchange(consumer->starts_at_limit, false) && !consumer->paused && !channel.is_close_waiting)
       ctx.send(consumer->queue, Pause{consumer->handle, false});
     // With no bytes, the consumer has resubscribed since, and has a full window.
     if (consumer->unreported_bytes != 0)
@@ -176,6 +176,7 @@ void abandon_channel(MethodContext& ctx) {
   if (channel.transaction) discard_transaction(ctx);
   channel.transaction.reset();
   channel.mode = ChannelMode::plain;
+  undo_acks(ctx, channel.parked_acks);
   requeue_all(ctx);
   for (std::size_t i = 0; i < channel.deferred.size(); ++i) ctx.session.deferred_bytes -= channel.deferred[i].bytes;
   channel.deferred.clear();

@@ -154,6 +154,8 @@ def test_transient_queues_can_be_redeclared_after_a_crash(cluster):
         before.bind(queue, "amq.fanout")
     a.kill()
     wait_for(lambda: b.running() == "bc", what="a is down")
+    b.channel().expect_refusal("queue.declare", 406, queue="transient", arguments={"x-max-length": "bad"})
+    assert "transient" in b.queues(), "an invalid declaration deletes nothing"
     after = confirming(b.channel())
     for queue, is_exclusive in (("transient", False), ("exclusive", True)):
         after.call("queue.declare", queue=queue, exclusive=is_exclusive)

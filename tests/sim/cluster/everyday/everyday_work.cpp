@@ -290,9 +290,9 @@ void EverydayWork::run_redeclaration_during_cut() {
   expect_all_messages(flow);
 }
 
-// A script publishes to a queue of its own node and exits. Its first message has no route, or names an exchange that
-// only the other nodes know, which holds up the others. Then either the cut outlasts the timeout for closing a
-// connection, or the node is stopped.
+// A script publishes to a queue of its own node and exits. Its first message has no route. If it then closes its
+// channel, the other messages wait behind the close. Then either the cut outlasts the timeout for closing a connection,
+// or the node is stopped.
 void EverydayWork::run_exit_during_cut() {
   ++world_.checks_.counts["exits during a cut"];
   constexpr std::size_t kMessages = 200;
@@ -302,14 +302,9 @@ void EverydayWork::run_exit_during_cut() {
   ScriptedClient& script = connect("script", cut_off.index);
   if (sim.failed() || !converge()) return;
   isolate(cut_off);
-  world_.run_until(sim.now + 4 * kSecond);
-  broker::ExchangeDefinition exchange;
-  exchange.vhost = node(0).shard->catalog().find_vhost("/")->id;
-  exchange.name = "new";
-  exchange.type = "fanout";
-  propose(broker::DeclareExchange{exchange});
-  const bool has_new_exchange = !rng_.one_in(3);
-  script.publish({.routing_key = "nowhere", .exchange = has_new_exchange ? "new" : ""});
+  world_.run_until(sim.now + 2 * kSecond);
+  script.publish({"nowhere"});
+  if (!rng_.one_in(4)) script.reopen_channel();
   // The larger messages are more than the node reads ahead.
   script.publish({"local", kMessages, rng_.one_in(2) ? std::size_t{2000} : 0});
   const bool is_stopped = rng_.one_in(2);

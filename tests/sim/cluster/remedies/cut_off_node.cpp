@@ -13,26 +13,31 @@ constexpr Micros kNoticedWithin = 4 * kSecond;
 
 }  // namespace
 
-// A message without a route must not hold up those behind it.
+// A message without a route must not hold up those behind it, even if an ack has to wait for it.
 void RemedyWork::run_unroutable_publish() {
   SimContext& sim = world_.sim_;
   ++world_.checks_.counts["unroutable publishes during a cut"];
   Member& cut_off = node(any_node());
   declare("local", cut_off.index);
+  declare("input", cut_off.index);
   bind("amq.direct", "local", "local");
   ScriptedClient& publisher = connect("publisher", cut_off.index);
   ScriptedClient& consumer = connect("consumer", cut_off.index);
   if (sim.failed() || !converge()) return;
   consumer.consume("local");
+  publisher.publish({"input"});
+  publisher.consume("input", false);
+  if (!expect_messages(kAnswered, kPromptly, publisher, 1)) return;
   isolate(cut_off);
   world_.run_until(sim.now + world_.random(2 * kNoticedWithin));
   const std::string_view exchange = rng_.one_in(2) ? "" : "amq.direct";
   const std::size_t count = 1 + rng_.below(50);
   publisher.publish({.routing_key = "nowhere", .exchange = "amq.direct"});
+  if (rng_.one_in(2)) publisher.start_acking();
   publisher.publish({"local", count, 0, exchange});
   if (!expect_messages(kKeepsServing, kPromptly, consumer, count)) return;
   if (exchange.empty() && !expect(
-                              kKeepsServing, kPromptly, [&] { return publisher.is_confirmed(count); },
+                              kKeepsServing, kPromptly, [&] { return publisher.is_confirmed(count + 1); },
                               "a publish to a known queue is not confirmed"))
     return;
   world_.network_.heal();

@@ -102,7 +102,7 @@ void RetryClient::on_content(ChannelNumber channel, const amqp::Method& method, 
                              std::string_view body) {
   std::size_t attempt = 0;
   std::from_chars(body.data(), body.data() + body.size(), attempt);
-  ledger_.on_received(attempt);
+  ledger_.on_received(attempt, std::get<amqp::BasicDeliver>(method).redelivered);
   if (!is_closing_)
     wire_->send(channel, amqp::BasicAck{.delivery_tag = std::get<amqp::BasicDeliver>(method).delivery_tag});
 }

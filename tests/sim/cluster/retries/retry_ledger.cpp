@@ -31,11 +31,13 @@ void RetryLedger::on_confirmed(std::size_t number) {
   message.confirmed_at = sim_.now;
 }
 
-void RetryLedger::on_received(std::size_t number) {
+void RetryLedger::on_received(std::size_t number, bool is_redelivered) {
   const Attempt& attempt = attempts_[number];
   Message& message = messages_[attempt.message];
   sim_.log("{}: attempt {} of message {} is received", queue_, number, attempt.message);
   message.is_received = true;
+  if (message.may_have_lost_key) return;
+  message.may_have_lost_key = is_redelivered && !promises_.has_window;
   if (promises_.remembers_confirmed && attempt.follows_confirm)
     sim_.fail("the key of a confirmed message is remembered", "{} has enqueued attempt {} of message {}", queue_,
               number, attempt.message);

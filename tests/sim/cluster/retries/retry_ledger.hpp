@@ -22,6 +22,8 @@ class RetryLedger {
     bool is_exactly_once = false;
     // A key may be used for a new message once this time has passed since its confirm; none: never.
     std::optional<Micros> reuse_after = {};
+    // Otherwise a message that arrives with the redelivered flag may have been acked, which ends its key.
+    bool has_window = true;
   };
   struct Attempt {
     std::size_t message = 0;
@@ -42,7 +44,7 @@ class RetryLedger {
   std::size_t add_attempt(std::size_t message, bool is_persistent);
   const Attempt& attempt(std::size_t number) const { return attempts_[number]; }
   void on_confirmed(std::size_t attempt);
-  void on_received(std::size_t attempt);
+  void on_received(std::size_t attempt, bool is_redelivered);
   // Returns a message that no consumer has received yet.
   std::optional<std::size_t> find_missing() const;
 
@@ -54,6 +56,7 @@ class RetryLedger {
     Micros confirmed_at = 0;
     bool is_key_reused = false;  // by a later message
     bool is_received = false;
+    bool may_have_lost_key = false;
     std::optional<std::size_t> persistent_receipt = {};  // the first persistent attempt that a consumer has received
   };
 

@@ -85,7 +85,7 @@ RetryLedger::Promises RetryWork::choose_window(amqp::Table& arguments, bool is_c
   const std::uint64_t dice = rng_.below(10);
   if (dice == 0) return {};
   arguments.set("x-message-deduplication", true);
-  if (dice <= 2) return {.remembers_confirmed = !is_consumed, .is_exactly_once = !is_consumed};
+  if (dice <= 2) return {.remembers_confirmed = !is_consumed, .is_exactly_once = !is_consumed, .has_window = false};
   if (dice == 3) {
     arguments.set("x-cache-size", static_cast<std::int64_t>(1 + rng_.below(20)));
     return {};

@@ -54,6 +54,11 @@ class ScriptedClient final : public Connection, WireListener {
   // From now on, channel.close ends the client, and is no violation.
   void expect_refusal() { is_refusal_expected_ = true; }
 
+  // Closes the channel and opens it again, without confirms and without waiting. Requires: is_open().
+  void reopen_channel() {
+    wire_->send(kChannel, amqp::ChannelClose{.reply_code = 200});
+    wire_->send(kChannel, amqp::ChannelOpen{});
+  }
   // Declares a classic queue. Requires: is_open().
   void declare(std::string_view queue, bool is_durable = true);
   bool has_declared() const { return has_declared_; }

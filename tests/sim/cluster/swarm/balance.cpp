@@ -84,8 +84,8 @@ class Balance {
     fates |= when(std::ranges::any_of(history_.exchanges, &ExchangeHistory::keeps_history), fate(queue_unavailable));
     for (const MessageHistory& message : history_.messages) {
       fates |= when(message.has_ttl, fate(expired));
-      // If a channel ends during its commit, the shard publishes the rest without confirms (broker::UnfinishedCommit).
-      fates |= when(message.is_transactional && message.state == PublishState::sent, fate(queue_unavailable));
+      // If a channel ends during its commit, or before a route is final, the shard does the rest without confirms.
+      fates |= when(message.state == PublishState::sent, fate(queue_unavailable));
       for (const auto& [queue, receipt] : message.receipts) fates |= when(receipt.is_rejected, fate(rejected));
     }
     for (std::size_t number = 0; number < history_.queues.size(); ++number) {

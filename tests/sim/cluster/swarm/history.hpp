@@ -131,7 +131,6 @@ struct MessageHistory {
   std::vector<QueueId> known_queues = {};    // in the catalog of any of these shards
   std::uint64_t generation = 0;              // of that node's catalog
   std::set<BoundQueue> bound_queues = {};    // on that node, from the publish until it was accepted
-  bool is_transactional = false;
   bool is_persistent = true;
   bool has_ttl = false;
   std::size_t body_bytes = 0;

@@ -199,8 +199,7 @@ void SwarmChannel::publish_one(const Member& server, std::optional<std::size_t> 
                          .published_at = shared_.sim.now,
                          .exchange = exchange,
                          .queue = queue,
-                         .revision = server.shard->catalog().revision(),
-                         .is_transactional = is_transactional_};
+                         .revision = server.shard->catalog().revision()};
   for (const ShardThread& thread : server.threads) {
     const broker::Catalog& catalog = thread.shard->catalog();
     message.revision = std::min(message.revision, catalog.revision());
