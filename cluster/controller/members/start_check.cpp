@@ -25,7 +25,8 @@ void StartCheck::step(const ProcessStarts&, const ClusterView& view, Instant now
 // The only voter has stored every committed entry, and no other node can have become the leader.
 bool StartCheck::is_ahead(const NodeStatus& peer, const ClusterView& view) const {
   if (peer.generation != view.generation.id) return false;
-  if (peer.leader && peer.leader != view.identity.self) return true;
+  // A leader of an earlier term may not have noticed yet that it was replaced.
+  if (peer.leader && peer.leader != view.identity.self && peer.last_log.term >= last_at_start_.term) return true;
   const raft::LogId applied = peer.last_applied;
   if (applied.index > view.log.last_index()) return true;
   if (const std::optional<raft::Term> own = view.log.term_at(applied.index)) return *own != applied.term;

@@ -68,6 +68,18 @@ TEST_CASE("a node whose peer has applied entries that it lacks never elects itse
   }
 }
 
+TEST_CASE("a peer with another leader is ahead, unless its log ends in an earlier term") {
+  for (const raft::Term term : {0, 1}) {
+    LastNode node;
+    NodeStatus status;
+    status.generation = node.cluster.generation.id;
+    status.leader = NodeId(2);
+    status.last_log = {.term = term, .index = 1};
+    node.check.step(StatusReceived{NodeId(2), status}, node.cluster.view(), 0, node.effects);
+    CHECK(node.holds_elections_at(StartCheck::kAnswerWithin_ms) == (term == 1));
+  }
+}
+
 TEST_CASE("an outdated node that has already served alone exits, and names itself as the one to replace") {
   LastNode node;
   REQUIRE_FALSE(node.holds_elections_at(StartCheck::kAnswerWithin_ms));
