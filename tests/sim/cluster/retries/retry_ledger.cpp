@@ -18,7 +18,8 @@ std::size_t RetryLedger::add_message() {
 
 std::size_t RetryLedger::add_attempt(std::size_t message, bool is_persistent) {
   ++messages_[message].attempts;
-  attempts_.push_back({message, messages_[message].key, is_persistent, messages_[message].is_confirmed});
+  attempts_.push_back(
+      {message, messages_[message].key, is_persistent, messages_[message].is_confirmed, have_faults_ended_});
   sim_.log("{}: attempt {} sends the {} message {} with key {}", queue_, attempts_.size() - 1,
            is_persistent ? "persistent" : "transient", message, messages_[message].key);
   return attempts_.size() - 1;
@@ -38,6 +39,7 @@ void RetryLedger::on_received(std::size_t number, bool is_redelivered) {
   message.is_received = true;
   if (message.may_have_lost_key) return;
   message.may_have_lost_key = is_redelivered && !promises_.has_window;
+  if (promises_.may_await_claims && !promises_.has_window && !attempt.follows_faults) return;
   if (promises_.remembers_confirmed && attempt.follows_confirm)
     sim_.fail("the key of a confirmed message is remembered", "{} has enqueued attempt {} of message {}", queue_,
               number, attempt.message);

@@ -24,12 +24,15 @@ class RetryLedger {
     std::optional<Micros> reuse_after = {};
     // Otherwise a message that arrives with the redelivered flag may have been acked, which ends its key.
     bool has_window = true;
+    // Without a window, a quorum queue drops no duplicate while it awaits its consumers after a failover.
+    bool may_await_claims = false;
   };
   struct Attempt {
     std::size_t message = 0;
     std::size_t key = 0;
     bool is_persistent = true;
     bool follows_confirm = false;  // a persistent attempt had been confirmed when this one was sent
+    bool follows_faults = false;   // it was sent after end_faults()
   };
 
   RetryLedger(SimContext& sim, std::string queue) : sim_(sim), queue_(std::move(queue)) {}
@@ -39,6 +42,7 @@ class RetryLedger {
   std::size_t messages() const { return messages_.size(); }
   bool is_confirmed_persistent(std::size_t message) const { return messages_[message].is_confirmed; }
 
+  void end_faults() { have_faults_ended_ = true; }
   // Both return a number, from 0 on.
   std::size_t add_message();
   std::size_t add_attempt(std::size_t message, bool is_persistent);
@@ -63,6 +67,7 @@ class RetryLedger {
   SimContext& sim_;
   const std::string queue_;
   Promises promises_;
+  bool have_faults_ended_ = false;
   std::vector<Message> messages_;
   std::vector<Attempt> attempts_;
 };

@@ -71,6 +71,7 @@ void RetryWork::add_flow() {
   const bool is_paged = world_.storage_plan_.node.segments_kept == 1;
   const bool may_split = is_pair() && kind != "classic";
   promises.is_exactly_once &= !is_short_of_memory_ && !may_split && !(is_paged && has_power_losses_);
+  promises.may_await_claims = kind == "quorum";
   promises.remembers_confirmed &= !is_short_of_memory_ && !may_split;
   world_.sim_.log("{} is declared with {}", flow.ledger.queue(), amqp::print(arguments));
   declare(flow.ledger.queue(), any_node(), std::move(arguments),
@@ -142,6 +143,7 @@ void RetryWork::cause_fault() {
       if (queue == nullptr || at->frozen(world_.sim_.now)) return;
       // A move replicates the queue, so the exception for pairs applies from here on.
       if (is_pair()) ledger.promises().remembers_confirmed = ledger.promises().is_exactly_once = false;
+      ledger.promises().may_await_claims |= !queue->mirrors.empty();  // it may be converted
       return disturb_queue(*at, *queue);
     default: return crash(victim);
   }
@@ -161,6 +163,7 @@ void RetryWork::finish(Flow& flow) {
   RetryLedger& ledger = flow.ledger;
   const auto is_confirmed = [&] { return flow.publisher.is_confirmed(); };
   if (!expect("every retry is confirmed", kRetriesEndWithin, is_confirmed, "a publisher lacks confirms")) return;
+  ledger.end_faults();
   for (std::size_t message = 0; message < ledger.messages(); ++message)
     if (!ledger.is_confirmed_persistent(message) || (ledger.promises().remembers_confirmed && rng_.one_in(2)))
       flow.publisher.resend(message, ledger.is_confirmed_persistent(message) || rng_.one_in(2));

@@ -81,11 +81,10 @@ struct QueueHistory {
   QueueLife* present_life() { return lives.empty() || lives.back().deleted_at != kNotYet ? nullptr : &lives.back(); }
 };
 
-// An exchange is declared once, so a deleted one stays deleted.
 struct ExchangeHistory {
   std::string name;
   ExchangeKind kind;
-  bool is_gone = false;  // set at the end of the run
+  bool is_gone = false;  // it was deleted, although a declaration that was still open may have created it again
 
   bool is_delayed() const { return kind.type == "x-delayed-message"; }
   bool keeps_history() const { return kind.type == "x-recent-history"; }

@@ -69,6 +69,7 @@ void SwarmChannel::on_reply(const amqp::Method& method, const Member& server) {
     return request("basic.qos", amqp::BasicQos{.prefetch_count = probed_queue_ ? kProbePrefetch : kFirstPrefetch});
   if (is_one_of<amqp::ChannelCloseOk>(method)) state_ = State::closed;
   if (is_one_of<amqp::QueueDeleteOk>(method)) on_deleted();
+  if (is_one_of<amqp::ExchangeDeleteOk>(method)) history.exchanges[request_.exchange].is_gone = true;
   if (is_one_of<amqp::QueueBindOk, amqp::ExchangeBindOk>(method))
     history.bindings[request_.binding].revision = server.shard->catalog().revision();
   if (is_one_of<amqp::BasicGetEmpty, amqp::BasicConsumeOk>(method)) note_use();

@@ -62,6 +62,7 @@ class SwarmChannel {
     std::size_t queue = 0;
     QueueRef known = {};  // the queue as all shards of the node knew it then; none: they differed
     std::size_t binding = 0;
+    std::size_t exchange = 0;
     bool is_if_unused = false;
     bool is_no_ack = false;
   };

@@ -178,7 +178,7 @@ std::optional<Violation> SwarmWork::unsettled() {
       if (catalog.node(node) == nullptr || world_.checks_.is_leaving(node) || world_.checks_.is_erased(node))
         history_.removed_nodes.insert(node);
   for (swarm::ExchangeHistory& exchange : history_.exchanges)
-    exchange.is_gone = catalog.find_exchange(vhost, exchange.name) == nullptr;
+    exchange.is_gone |= catalog.find_exchange(vhost, exchange.name) == nullptr;
   broker::RemovalCounts removed = removed_by_ended_;
   for (const auto& member : world_.members_)
     for (const ShardThread& thread : member->threads) removed += thread.shard->queues().removals().counts();

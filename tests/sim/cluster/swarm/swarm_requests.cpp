@@ -123,7 +123,8 @@ void SwarmChannel::declare_exchange(const Member&) {
 }
 
 void SwarmChannel::delete_exchange(const Member&) {
-  const ExchangeHistory& exchange = pick(shared_.history.exchanges, shared_.rng);
+  request_.exchange = shared_.rng.below(shared_.history.exchanges.size());
+  const ExchangeHistory& exchange = shared_.history.exchanges[request_.exchange];
   if (exchange.name.starts_with("amq.")) return;
   request("exchange.delete", amqp::ExchangeDelete{.exchange = exchange.name, .if_unused = shared_.rng.one_in(2)});
 }
