@@ -1,10 +1,11 @@
-"""No client waits behind work for another resource, and no memory alarm lasts for ever."""
+"""No client waits behind work for another resource, and operators can end a lasting memory alarm."""
 
 import socket
 import time
 
 import pytest
 
+from tests.support.doctor import execute, find
 from tests.support.tenant.products import MB, PATIENCE_S, call, confirming, count_of, publish
 from tests.support.waiting import wait_for
 
@@ -112,7 +113,7 @@ def test_a_slow_consumer_is_not_closed_while_it_reads(cluster):
         assert data, "the node has closed the connection"
         received += len(data)
         time.sleep(max(0, began + reading_s * received / body_bytes - time.monotonic()))
-    assert "keep the memory alarm in effect" not in node.log()
+    assert "resource_error" not in node.log()
 
 
 def test_a_busy_worker_is_not_closed_for_its_unread_deliveries(cluster):
@@ -136,7 +137,7 @@ def test_a_busy_worker_is_not_closed_for_its_unread_deliveries(cluster):
     receive_bytes(worker, body_bytes)
 
 
-def test_the_connection_that_holds_the_memory_alarm_is_closed(cluster):
+def test_doctor_names_the_connection_that_holds_the_memory_alarm(cluster):
     """The records of unacknowledged deliveries stay in memory, where neither paging nor other consumers free them."""
     count, delivery_bytes = 300_000, 60
     node = cluster.node("a", "--shards", "1").start()
@@ -152,7 +153,11 @@ def test_the_connection_that_holds_the_memory_alarm_is_closed(cluster):
 
     # The node uses about 67 MB now, and about 40 MB with the same messages requeued.
     node.ctl("set_vm_memory_high_watermark", "absolute", "52MB")
-    wait_for(lambda: "keep the memory alarm in effect" in node.log(), PATIENCE_S, "the node closes a connection")
+    (holder,) = wait_for(
+        lambda: [one for one in find(node, "memory_holder") if "Connection '" in one["text"]], PATIENCE_S, "doctor names the holder"
+    )
+    assert count_of(channel, "backlog") < count, "the node itself closes no connection"
+    execute(node, holder["remedies"][0]["commands"][0])
     wait_for(lambda: count_of(channel, "backlog") == count, PATIENCE_S, "the unacked messages are requeued")
     wait_for(lambda: node.ctl_code("check_alarms") == 0, PATIENCE_S, "the alarm ends")
 

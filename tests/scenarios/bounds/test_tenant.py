@@ -66,7 +66,12 @@ class Trial:
         self.admin.put(f"permissions/{VHOST}/victim", EVERYTHING)
         wait_for(lambda: Api(self.nodes[-1]).send("GET", f"permissions/{VHOST}/victim").status == 200)
         victim = {"vhost": VHOST, "response": plain_response("victim", "victim")}
-        products.revoke_unseen(self.nodes, LOGIN, victim, lambda: self.admin.delete("users/victim"))
+        products.revoke_unseen(self.nodes, LOGIN, victim, self.delete_victim)
+
+    def delete_victim(self):
+        """The deletion takes effect at once, and the command then waits in vain for the frozen node."""
+        self.nodes[0].ctl("--timeout", "2", "delete_user", "victim", exit_code=75)
+        wait_for(lambda: self.admin.send("GET", "users/victim").status == 404, what="the user is deleted")
 
 
 PRODUCTS = [Trial.fan_out, Trial.expire_into_one, Trial.return_to_backlog, Trial.revoke_unseen]

@@ -17,6 +17,7 @@ from tests.support.splits import ENDED, bodies_of, pair, split, split_won_by
 from tests.support.waiting import WITHIN, wait_for
 
 GRACE_S = 30  # after a split brain, for which unused durable queues are kept
+NOT_EVERYWHERE = 75  # the exit code of a revocation that the other side lacks
 BODIES = numbered(20)
 
 
@@ -43,8 +44,8 @@ def test_definitions_of_the_loser_are_saved_and_can_be_imported(cluster):
     for user in ("dismissed", "changed"):
         a.ctl("add_user", user, "old")
     with split_won_by(a, b):
-        a.ctl("delete_user", "dismissed")
-        a.ctl("change_password", "changed", "new")
+        a.ctl("delete_user", "dismissed", exit_code=NOT_EVERYWHERE)
+        a.ctl("change_password", "changed", "new", exit_code=NOT_EVERYWHERE)
         b.ctl("add_user", "hired", "secret")
         b.ctl("add_vhost", "shop")
         b.ctl("set_permissions", "-p", "shop", "hired", "^c", "^w", "^r")
@@ -90,8 +91,8 @@ def test_log_event_and_doctor_name_the_winner_and_the_undone_changes(cluster):
     events = Listener(a)
     with split_won_by(a, b):
         fill(a, BODIES)
-        b.ctl("delete_user", "bob")
-        b.ctl("change_password", "al", "new")
+        b.ctl("delete_user", "bob", exit_code=NOT_EVERYWHERE)
+        b.ctl("change_password", "al", "new", exit_code=NOT_EVERYWHERE)
     warning = await_warning(b)
     (file,) = saved_files(b)
     undone = ("deletion of user 'bob'", "password change of user 'al'")
