@@ -12,6 +12,8 @@ from tests.support.network import NamespacedNode, Network, cut, three_nodes
 from tests.support.speed import check_speed
 from tests.support.waiting import wait_for
 
+NO_SUCH_USER = 67  # exit code
+
 
 @pytest.mark.checklist("cluster", 88)
 def test_majority_continues_and_the_minority_rejoins(cluster):
@@ -157,4 +159,4 @@ def test_revocation_names_the_cut_off_node(cluster):
     with cut((a, b), (a, c)):
         b.ctl("delete_user", "leaver", exit_code=75, output=f"unreachable: {a.name}.")
         assert [row["user"] for row in c.rows("list_users")] == ["guest"]
-    wait_for(lambda: len(a.rows("list_users")) == 1, 30, "the node deletes the user when it is back")
+    wait_for(lambda: a.ctl_code("list_user_permissions", "leaver") == NO_SUCH_USER, 30, "the node deletes the user when it is back")
