@@ -126,7 +126,6 @@ void buffer_publish(MethodContext& ctx, MessageRef message, const RouteTargets& 
   ChannelTransaction& transaction = *ctx.channel.transaction;
   transaction.open_bytes +=
       message->footprint_bytes() + sizeof(BufferedPublish) + targets.queues.size() * sizeof(QueueRef);
-  transaction.defers_acks |= targets.has_numbered;
   // Which of the queues are available is decided at the commit.
   std::vector<QueueRef> queues = targets.queues;
   queues.insert(queues.end(), targets.unavailable.begin(), targets.unavailable.end());

@@ -3,6 +3,7 @@
 #include <iterator>
 #include <utility>
 
+#include "broker/queue/arguments.hpp"
 #include "broker/session/methods/handlers.hpp"
 
 namespace warren::broker::session {
@@ -12,6 +13,15 @@ using amqp::ReplyCode;
 
 // More publishes than this are released in later steps.
 constexpr std::size_t kDiscardedAtOnceMax = 1000;
+
+// Whether the queue may nack a publish that is resent after a failover (decision 58).
+bool may_nack_copy(const Catalog& catalog, const QueueRef& ref) {
+  const QueueDefinition* queue = catalog.queue(ref.id);
+  if (queue == nullptr || !catalog.has_numbered_publishes(*queue)) return false;
+  const auto policy = catalog.policy_of(ref.id);
+  const QueueSettings settings = settings_of(*queue, policy == nullptr ? nullptr : &policy->settings);
+  return queue->type == QueueType::stream || settings.max_length || settings.max_length_bytes;
+}
 
 MethodError check_transactional(const MethodContext& ctx) {
   if (ctx.channel.mode == ChannelMode::transactional) return {};
@@ -33,7 +43,9 @@ void publish_buffered(MethodContext& ctx, BufferedPublish publish) {
   resolve_buffered(ctx.step.catalog, ctx.session.self.node, *publish.message, publish.queues, targets);
   reject_missing_queues(ctx.step.catalog, publish, targets);
   ChannelTransaction& transaction = *ctx.channel.transaction;
-  transaction.defers_acks |= targets.has_numbered;
+  if (targets.has_numbered && !transaction.defers_acks && !transaction.acks.empty())
+    transaction.defers_acks =
+        std::ranges::any_of(targets.queues, [&](const QueueRef& ref) { return may_nack_copy(ctx.step.catalog, ref); });
   if (publish.is_returnable && targets.is_unroutable()) {
     return_unroutable(ctx, publish.message);
     targets.queues.clear();
