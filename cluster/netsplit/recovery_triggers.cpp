@@ -154,11 +154,26 @@ bool has_forgotten_entry(const ClusterView& view, raft::LogId committed) {
   return view.identity.kind == broker::NodeKind::disc && lacking + group.majority() > group.voter_count();
 }
 
+// Whether this node has discarded its log for that of another disc node, which it has not received and cannot reach. Its
+// own catalog is older than that log, and may not even show that the other node has ever run.
+bool awaits_absent_founder(const ClusterView& view) {
+  const LogGeneration& generation = view.generation;
+  if (view.raft.applied != 0 || generation.ancestors.empty() || generation.is_from_ram_node) return false;
+  const broker::NodeDefinition* founder = view.catalog.find_node(generation.recovered_by);
+  if (founder == nullptr) return true;
+  return founder->id != view.identity.self &&
+         (!view.reaches(founder->id) || view.peer_statuses.find(founder->id) == nullptr);
+}
+
 }  // namespace
 
 void RecoveryTriggers::step(const Update&, const ClusterView& view, Instant now, StepEffects& effects) {
   if (view.raft.applied > applied_at_start_.index) applied_at_start_ = {};
   if (view.is_shutting_down || view.is_recovering) return;
+  if (awaits_absent_founder(view)) {
+    isolated_since_ = hopeless_since_ = kNever;
+    return;
+  }
   const auto recover_because = [&](const char* reason, LogLevel level) {
     effects.output.log_lines.push_back({reason, level, LogCategory::raft});
     effects.forces_recovery = true;
