@@ -166,6 +166,22 @@ void World::reset_abandoned_nodes() {
   }
 }
 
+// force_boot on a stale node brings back the members that were decommissioned meanwhile. Their disks are gone, so the
+// operator forgets them.
+void World::forget_erased_nodes() {
+  if (!elastic_ || !faults_off_ || leader() == nullptr) return;
+  Member& at = *members_[leader()->index];
+  if (at.controller()->generation().operator_recoveries == 0 || !pending_requests_.empty()) return;
+  for (const broker::NodeDefinition& peer : at.controller()->peers()) {
+    const auto is_peer = [&](const auto& member) { return member->member && member->identity.self == peer.id; };
+    if (peer.incarnation == 0 || peer.running || std::ranges::any_of(members_, is_peer)) continue;
+    sim_.log("{} is asked to forget {}", at.identity.name, peer.name);
+    checks_.on_leaving(peer.id);
+    losses_.on_forget_requested(peer.id);
+    return propose(at, broker::RemoveNode{peer.id}, {.leaver = peer.id});
+  }
+}
+
 // A node first stops; later another one removes it. At least one disc node stays in the cluster.
 void World::remove_node(Member& at) {
   for (const auto& member : members_) {

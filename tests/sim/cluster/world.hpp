@@ -214,6 +214,7 @@ class World {
   void joined(const Member& at, MemberIndex joiner);
   void repeat_joins();
   void reset_abandoned_nodes();
+  void forget_erased_nodes();
   void left(NodeId node);
 
   // membership/processes.cpp

@@ -21,6 +21,7 @@ void World::on_event(Member&, CheckTimeouts& event) {
   schedule(kReplyCheckEach, 0, event);
   check_commands_answered();
   reset_abandoned_nodes();
+  forget_erased_nodes();
   if (faults_off_ && swarm_) swarm_->declare_awaited();
   report_disks();
   if (elastic_) elastic_->shut_down_removed();
