@@ -12,7 +12,6 @@ std::size_t kept_bytes_of(const broker::Enqueue& publish) {
 }  // namespace
 
 void EndingQueues::keep(QueueId queue, broker::Enqueue publish) {
-  if (kept_bytes_ >= thresholds_.ending_bytes) return removals_.record(broker::RemovalReason::queue_unavailable, queue);
   kept_bytes_ += kept_bytes_of(publish);
   publish.sequence = 0;
   kept_[queue].push_back(std::move(publish));

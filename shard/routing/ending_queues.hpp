@@ -22,7 +22,9 @@ class EndingQueues {
   EndingQueues(const broker::Catalog& catalog, const Thresholds& thresholds, broker::RemovalRecorder& removals)
       : catalog_(catalog), thresholds_(thresholds), removals_(removals) {}
 
-  // Keeps the message, or beyond Thresholds::ending_bytes records its loss. The caller confirms it.
+  // Whether Thresholds::ending_bytes is reached. Further publishes must be refused.
+  bool is_full() const { return kept_bytes_ >= thresholds_.ending_bytes; }
+  // Keeps the message, which the caller confirms. Requires: !is_full().
   void keep(QueueId queue, broker::Enqueue publish);
   // Appends the publishes to queues whose owner is available again, and drops those to deleted queues.
   void release(std::vector<broker::AddressedCommand>& commands);

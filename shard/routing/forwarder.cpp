@@ -19,6 +19,10 @@ void Forwarder::forward(broker::AddressedCommand& addressed) {
     return pending_.session_events.push_back(
         {enqueue->publisher, broker::ResendRequested{producer_of(enqueue->channel)}});
   if (enqueue != nullptr && catalog_.is_ending(*queue) && broker::is_client(enqueue->publisher.id)) {
+    if (ending_.is_full()) {
+      broker::refuse_publish(addressed.to.id, *enqueue, pending_.session_events, removals_);
+      return;
+    }
     if (const std::uint64_t sequence = enqueue->sequence; sequence != 0)
       pending_.session_events.push_back(
           {enqueue->publisher, broker::PublishConfirmed{enqueue->channel, sequence, sequence}});
