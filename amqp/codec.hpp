@@ -64,8 +64,8 @@ inline void append_method_frame(ByteBuffer& out, ChannelNumber channel, const M&
 }
 void append_method_frame(ByteBuffer& out, ChannelNumber channel, const Method& method);
 
-// Decodes any method, class and method id included. Unless ok, `out` is unspecified; for malformed, bad_utf8 and
-// bad_table it has the right method type.
+// Decodes any method, class and method id included. Unless ok, `out` is unspecified; for every status but
+// unknown_method it has the right method type.
 DecodeStatus decode_method(std::string_view payload, Method& out);
 
 // Appends class, method and arguments.

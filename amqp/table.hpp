@@ -118,6 +118,9 @@ enum class DecodeError : std::uint8_t {
   too_deep,     // deeper than limits::kTableDepthMax
 };
 
+// The text of an error for DecodeError::too_deep. `what`: a plural, such as "headers".
+std::string too_deep_text(std::string_view what);
+
 // Decodes the body of a table, without its u32 length. `depth` counts the enclosing tables and arrays.
 Result<Table, DecodeError> decode_table(std::string_view body, int depth = 0);
 

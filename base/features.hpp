@@ -98,6 +98,14 @@ inline constexpr Feature kUncountedRequeues = {
 inline constexpr Feature kKeyDeadlines = {"key_deadlines", 4,
                                           "a deduplication key without a window ends when its message expires"};
 
+// Without it, connections to nodes of version 0.6.0 are accepted, and are not encrypted.
+inline constexpr Feature kEncryptedPeers = {"encrypted_peers", 4,
+                                            "a peer that cannot encrypt its connections is refused"};
+
+// Without it, a federation policy does not record who has set it.
+inline constexpr Feature kPolicyAuthors = {
+    "policy_authors", 4, "a policymaker's federation policy reads other vhosts only with that user's permissions"};
+
 // The command list_feature_flags shows these. The rows without a name in the code are always in use, because every peer
 // has them (kOldestPeerLevel).
 inline constexpr Feature kFeatures[] = {
@@ -128,6 +136,8 @@ inline constexpr Feature kFeatures[] = {
     kGuardedMoves,
     kUncountedRequeues,
     kKeyDeadlines,
+    kEncryptedPeers,
+    kPolicyAuthors,
 };
 
 // Tells an operator why a node whose level is below the committed one cannot be a member, and what to do. `node`: a

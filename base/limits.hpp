@@ -63,7 +63,11 @@ inline constexpr std::size_t kOwnChannelBytes = 64 << 10;
 inline constexpr std::uint64_t kBodyBytesCeiling = 512ull << 20;
 inline constexpr std::uint64_t kBodyBytesMaxDefault = 128ull << 20;
 
-// Field tables with deeper nesting are rejected as undecodable.
+// The arguments of one queue, exchange, binding or consumer. Sum: DefinitionLimits::vhost_bytes, and the part of the
+// watermark for consumers.
+inline constexpr std::size_t kArgumentsMax = 1024;
+
+// Field tables with deeper nesting are rejected.
 inline constexpr int kTableDepthMax = 64;
 
 // Each list that the broker adds to the headers of a message: the history in x-death, and the keys and queue names in a

@@ -1,6 +1,7 @@
 base_sources = files(
   'base64.cpp',
   'check.cpp',
+  'crowd.cpp',
   'exception_guard.cpp',
   'password.cpp',
   'regex.cpp',

@@ -138,6 +138,7 @@ catalog_sources = files(
   'access/login_token.cpp',
   'access/permissions.cpp',
   'access/principal.cpp',
+  'access/private_address.cpp',
   'access/remembered_grants.cpp',
   'access/rights.cpp',
   'access/scopes.cpp',

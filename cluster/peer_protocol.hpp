@@ -6,8 +6,9 @@
 //
 // The connector sends `hello`, and the acceptor answers with its own. Then each side proves that it knows the cluster
 // secret, the connector first. The connector's `proof` frame contains one proof for each of its secrets, and the
-// acceptor answers with a proof for the first of those secrets that it shares. The rest depends on the connection's
-// purpose:
+// acceptor answers with a proof for the first of those secrets that it shares. If they have agreed on encryption
+// (manage/secret/handshake.hpp), TLS begins here, and each side sends an empty `proof` over it, the connector first.
+// The rest depends on the connection's purpose:
 //
 //   control  stream states, then control messages, and further stream states after a reset
 //   lane     stream states, then batches, parts of their bodies, and acknowledgements (docs/internals/lanes.md)
@@ -154,6 +155,9 @@ PeerError rejection_of(PeerError::Kind kind);
 // Decodes the payload of a `rejection` frame. The frame has no field for a kind, because nodes exchange it before they
 // know each other's version. Instead, the protocol fixes the text of each kind.
 PeerError decode_rejection(std::string_view payload);
+
+// Ends a text that rests on the words of a peer that has not proven the cluster secret.
+inline constexpr std::string_view kUnverified = " (unverified)";
 
 // Text received from a peer, shortened and without control characters, for log lines.
 std::string printable(std::string_view text);

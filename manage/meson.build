@@ -1,12 +1,13 @@
 manage_socket_lib = static_library('manage-socket', files('local/boot_request.cpp', 'local/run_directory.cpp', 'local/user_files.cpp'),
-  override_options: small_code, dependencies: text_dep)
+  override_options: small_code, dependencies: [persist_disk_dep, text_dep])
 manage_http_lib = static_library('manage-http', files('http/http_format.cpp'), override_options: small_code,
   dependencies: manage_protocol_dep)
 manage_http_dep = declare_dependency(link_with: manage_http_lib, dependencies: manage_protocol_dep)
 
-manage_socket_dep = declare_dependency(link_with: manage_socket_lib, dependencies: base_dep)
+manage_socket_dep = declare_dependency(link_with: manage_socket_lib, dependencies: [base_dep, persist_disk_dep])
 
-manage_secret_lib = static_library('manage-secret', files('secret/cookie.cpp', 'secret/handshake.cpp', 'secret/random.cpp', 'secret/secret.cpp'),
+manage_secret_lib = static_library('manage-secret', files('secret/cookie.cpp', 'secret/handshake.cpp', 'secret/psk.cpp', 'secret/random.cpp',
+  'secret/secret.cpp'),
   override_options: small_code, dependencies: [cluster_dep, ssl])
 manage_secret_dep = declare_dependency(link_with: manage_secret_lib, dependencies: [cluster_dep, ssl])
 

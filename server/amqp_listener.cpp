@@ -39,7 +39,6 @@ class AmqpListener::AcceptLoop : public std::enable_shared_from_this<AcceptLoop>
 
  private:
   void accept() {
-    if (!handler_.may_accept()) return accept_later();
     acceptor_.async_accept([self = shared_from_this()](error_code error, tcp::socket socket) {
       if (error == asio::error::invalid_argument) return;  // the socket was shut down
       // Probably out of file descriptors: connected clients continue, others wait in the listen queue.

@@ -26,9 +26,8 @@ class AmqpListener {
   };
   struct ListenerHandler {
     std::function<void()> on_listening;
-    std::function<bool()> may_accept;  // false: connections wait in the system's queue
     std::function<void(boost::asio::ip::tcp::socket)> on_accepted;
-    // The context that accepts the sockets and calls the two functions above; null: that of the listener.
+    // The context that accepts the sockets and calls the function above; null: that of the listener.
     std::function<boost::asio::io_context&()> accepting_context = nullptr;
   };
 

@@ -67,12 +67,8 @@ void AmqpListeners::add_listener(asio::io_context& context, const AmqpListener::
   const std::size_t index = listeners_.size();
   AmqpListener::ListenerHandler handler;
   handler.on_listening = [this, index] { on_listening(*listeners_[index]); };
-  if (has_handshake(options.where)) {
-    handler.may_accept = [this] { return !handshakes_.is_full(); };
-  } else {
-    handler.may_accept = [] { return true; };
+  if (!has_handshake(options.where))
     handler.accepting_context = [this]() -> asio::io_context& { return threads_.front()->context(); };
-  }
   handler.on_accepted = [this, index](tcp::socket socket) { on_accepted(*listeners_[index], std::move(socket)); };
   listeners_.push_back(std::make_unique<AmqpListener>(context, options, std::move(handler)));
 }

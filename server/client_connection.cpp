@@ -56,8 +56,10 @@ bool ClientConnection::read_some(Instant now) {
   std::span<char> body = thread_.body_space(session_);
   if (body.size() < kDirectReadBytesMin) body = {};
   body = body.first(std::min(body.size(), limits::kReadBytesMax));
-  const asio::mutable_buffer rest =
-      asio::buffer(read_buffer(), body.empty() ? thread_.pacing.read_bytes(pace_, now) : kAfterBodyBytes);
+  // A session keeps the input that follows a delayed login, so a stranger is read in small parts.
+  has_login_ = has_login_ || thread_.has_login(session_);
+  const std::size_t wanted = has_login_ ? thread_.pacing.read_bytes(pace_, now) : limits::kFrameBytesMin;
+  const asio::mutable_buffer rest = asio::buffer(read_buffer(), body.empty() ? wanted : kAfterBodyBytes);
   error_code error;
   const std::size_t bytes = stream_.read_some({body.data(), body.size()}, rest, error);
   if (error && error != asio::error::would_block) finish();

@@ -22,6 +22,8 @@ class SessionThread {
   virtual void on_closed(SessionId session) = 0;
   // See Session::body_space().
   virtual std::span<char> body_space(SessionId session) const = 0;
+  // See Session::has_login().
+  virtual bool has_login(SessionId session) const = 0;
 
   ClientPacing pacing;
   ClientPacing::Work last_work;  // for the last input
@@ -69,6 +71,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   std::size_t sent_bytes_ = 0;  // of output_
   bool writing_ = false;        // output_ is being written
   bool reading_ = true;
+  bool has_login_ = false;
   bool waiting_readable_ = false;
   bool close_when_written_ = false;
   bool closed_ = false;

@@ -3,12 +3,14 @@
 #include <fmt/core.h>
 #include <openssl/ssl.h>
 
+#include <algorithm>
 #include <array>
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/error.hpp>
 #include <utility>
 
 #include "base/exception_guard.hpp"
+#include "server/descriptor_limit.hpp"
 #include "server/log.hpp"
 #include "server/transport/byte_stream.hpp"
 #include "server/transport/proxy_header.hpp"
@@ -21,10 +23,8 @@ using asio::ip::tcp;
 
 namespace {
 
-constexpr std::size_t kPendingClientsMax = 1024;
+constexpr std::size_t kPendingClientsMax = 2048;
 constexpr std::chrono::seconds kClientHandshakeTimeout{10};
-// While many clients are pending, so that idle connections do not keep others out.
-constexpr std::chrono::seconds kCrowdedTimeout{2};
 constexpr std::chrono::milliseconds kDeadlineInterval{250};
 constexpr std::uint64_t kLinesPerPeriod = 20;
 constexpr std::chrono::seconds kLogPeriod{1};
@@ -49,9 +49,11 @@ struct ClientHandshakes::PendingClient {
 
 ClientHandshakes::ClientHandshakes(asio::io_context& context, const AmqpListenerSettings& settings, Networks proxies,
                                    ReadyHandler on_ready)
-    : settings_(settings), proxies_(std::move(proxies)), on_ready_(std::move(on_ready)), timer_(context) {}
-
-bool ClientHandshakes::is_full() const { return pending_.size() >= kPendingClientsMax; }
+    : settings_(settings),
+      proxies_(std::move(proxies)),
+      on_ready_(std::move(on_ready)),
+      pending_max_(std::min(kPendingClientsMax, strangers_max())),
+      timer_(context) {}
 
 void ClientHandshakes::start(tcp::socket socket, const TlsServer* tls) {
   const auto client = std::make_shared<PendingClient>(
@@ -60,7 +62,10 @@ void ClientHandshakes::start(tcp::socket socket, const TlsServer* tls) {
   client->socket.non_blocking(true, error);
   if (error || !set_endpoints(*client)) return;
   if (pending_.empty()) check_deadlines();
+  if (pending_.size() >= pending_max_)
+    refuse(PendingClientRef(pending_.at(crowd_.first_to_evict())), "too many connections have not logged in yet");
   pending_.emplace(client->number, client);
+  crowd_.add(client->number, client->connected_from.address().to_string());
   if (settings_.proxy_protocol && !proxies_.contains(client->connected_from.address()))
     return refuse(client, "the client is not a trusted proxy (see proxy_protocol.networks)");
   continue_with(client);
@@ -132,6 +137,8 @@ bool ClientHandshakes::read_proxy_header(PendingClient& client, Error& error) {
     if (const auto& endpoints = client.proxy.endpoints()) {
       client.client = without_mapping(endpoints->client);
       client.server = without_mapping(endpoints->server);
+      crowd_.remove(client.number);
+      crowd_.add(client.number, client.client.address().to_string());
     }
   }
   return true;
@@ -150,6 +157,7 @@ void ClientHandshakes::on_error(const PendingClientRef& client, const Error& err
 
 void ClientHandshakes::on_done(const PendingClientRef& client) {
   pending_.erase(client->number);
+  crowd_.remove(client->number);
   broker::session::ClientAddress address = address_of(*client);
   if (client->tls)
     address.tls = std::make_shared<const broker::session::ClientTls>(describe_client(client->tls->get(), settings_));
@@ -164,6 +172,7 @@ void ClientHandshakes::refuse(const PendingClientRef& client, const std::string&
 
 void ClientHandshakes::drop(const PendingClientRef& client) {
   pending_.erase(client->number);
+  crowd_.remove(client->number);
   ByteStream stream(std::move(client->socket));
   stream.shut_down_output();
   stream.discard_input();
@@ -184,8 +193,7 @@ void ClientHandshakes::check_deadlines() {
   timer_.expires_after(kDeadlineInterval);
   timer_.async_wait([this](Error cancelled) {
     if (cancelled) return;
-    const auto timeout = pending_.size() > kPendingClientsMax / 2 ? kCrowdedTimeout : kClientHandshakeTimeout;
-    const auto latest = std::chrono::steady_clock::now() - timeout;
+    const auto latest = std::chrono::steady_clock::now() - kClientHandshakeTimeout;
     while (!pending_.empty() && pending_.begin()->second->began_at < latest)
       refuse(PendingClientRef(pending_.begin()->second), "handshake timed out");
     if (!pending_.empty()) check_deadlines();
@@ -195,6 +203,7 @@ void ClientHandshakes::check_deadlines() {
 void ClientHandshakes::close() {
   timer_.cancel();
   pending_.clear();
+  crowd_ = {};
 }
 
 }  // namespace warren::server

@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 
+#include "base/crowd.hpp"
 #include "broker/session/session_state.hpp"
 #include "server/settings/listener_settings.hpp"
 #include "server/transport/networks.hpp"
@@ -28,7 +29,7 @@ struct AcceptedClient {
 };
 
 // Runs on the listeners' thread, so that many new clients do not delay the messages of others. The number of unfinished
-// handshakes and their time are bounded.
+// handshakes and their time are bounded: a new one replaces the oldest one of the busiest address.
 class ClientHandshakes {
  public:
   using ReadyHandler = std::function<void(AcceptedClient)>;
@@ -42,8 +43,6 @@ class ClientHandshakes {
   void start(boost::asio::ip::tcp::socket socket, const TlsServer* tls);
   // For a client without PROXY header and TLS. None: it has already disconnected. Callable from any thread.
   static std::optional<AcceptedClient> without_handshake(boost::asio::ip::tcp::socket socket);
-  // Accept no more clients for now.
-  bool is_full() const;
   // Disconnects all clients that are not ready.
   void close();
 
@@ -69,6 +68,8 @@ class ClientHandshakes {
   const AmqpListenerSettings& settings_;
   const Networks proxies_;
   const ReadyHandler on_ready_;
+  const std::size_t pending_max_;
+  Crowd crowd_;
   std::map<std::uint64_t, PendingClientRef> pending_;  // in the order of their start
   std::uint64_t last_number_ = 0;
   boost::asio::steady_timer timer_;  // runs while clients are pending

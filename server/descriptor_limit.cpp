@@ -45,6 +45,12 @@ std::uint64_t raise_descriptor_limit() {
   return ::setrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_cur : before;
 }
 
+std::size_t strangers_max() {
+  // Far more than the clients of one proxy have in their handshakes when they all reconnect.
+  constexpr std::uint64_t kMost = 16'384;
+  return static_cast<std::size_t>(std::clamp<std::uint64_t>(raise_descriptor_limit() / 4, 1, kMost));
+}
+
 void reserve_descriptors() {
   constexpr std::uint64_t kTableEntries = 32 << 10;  // of 8 bytes each
   const auto last = static_cast<int>(std::min(raise_descriptor_limit(), kTableEntries) - 1);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
 
 namespace warren::server {
@@ -25,6 +26,10 @@ class DescriptorLimit {
 
 // Raises the limit of this process as far as the system allows, and returns it.
 std::uint64_t raise_descriptor_limit();
+
+// Returns how many connections without a login one kind of port may keep, so that they leave descriptors for the
+// others.
+std::size_t strangers_max();
 
 // Grows the kernel's table of descriptors in advance. In a process with several threads, each doubling blocks the
 // accepting thread for an RCU grace period of some 10 ms. Call it before the second thread starts.

@@ -55,6 +55,7 @@ server_control_sources = files(
   'admin/node_admin_queries.cpp',
   'admin/node_admin_stop.cpp',
   'admin/open_listeners.cpp',
+  'admin/pending_logouts.cpp',
   'admin/process_commands.cpp',
   'admin/registry_calls.cpp',
   'admin/request_failure.cpp',
@@ -121,6 +122,7 @@ server_control_sources = files(
   'signals.cpp',
   'stalls/stall_meter.cpp',
   'stalls/stall_watch.cpp',
+  'stalls/work_audit.cpp',
 )
 server_registry_sources = files(
   'registry/admin_tasks.cpp',

@@ -21,6 +21,7 @@
 #include "server/backup/backup_scheduler.hpp"
 #include "server/clocks.hpp"
 #include "server/definitions_files.hpp"
+#include "server/descriptor_limit.hpp"
 #include "server/disk/small_files.hpp"
 #include "server/log.hpp"
 #include "server/membership/identity_file.hpp"
@@ -115,7 +116,10 @@ Server::Server(Settings settings, ReadSettings read_settings, bool is_restart)
   resources_ = std::make_unique<ResourceMonitor>(context_, settings_, *amqp_listeners_, *disk_, threads_);
   open_secret_file();
   const CurrentTls tls = [this] { return cluster_tls_ ? cluster_tls_->context() : nullptr; };
-  ClusterEntry entry(context_, settings_, run_dir_, {settings_.name, current_secrets(), tls}, is_restart);
+  // Certificates already encrypt the whole connection.
+  const bool wants_encryption = settings_.cluster.is_encrypted && cluster_tls_ == nullptr;
+  ClusterEntry entry(context_, settings_, run_dir_, {{settings_.name, current_secrets(), wants_encryption}, tls},
+                     is_restart);
   shard::RecoveredNode recovered = disk_->recover(shards);
   identity_ = entry.find_identity(recovered.catalog_image->empty() && recovered.raft_state.empty(), *startup);
   identity_.is_restored = disk_->is_restored();
@@ -172,6 +176,7 @@ shard::ShardSettings Server::shard_settings(ShardIndex shard, ShardIndex shards)
   shard::ShardSettings of_shard;
   of_shard.shard = shard;
   of_shard.shards = shards;
+  of_shard.strangers_max = strangers_max() / shards + 1;
   of_shard.has_shard_affinity = settings_.has_shard_affinity;
   of_shard.seed = random_identity();
   of_shard.secrets_key = manage::random_value<RandomKey>();

@@ -117,7 +117,7 @@ class Server {
   boost::asio::io_context http_context_{1};
   SignalReader signals_;
   boost::asio::steady_timer shutdown_timer_{context_};
-  std::shared_ptr<TlsServer> cluster_tls_;    // null: connections between nodes are in plain text
+  std::shared_ptr<TlsServer> cluster_tls_;    // null: nodes have no certificates
   std::unique_ptr<RegistryServer> registry_;  // null: it is off. Outlives all that may hold its handlers
   std::unique_ptr<StallWatch> stalls_;
   std::vector<std::unique_ptr<ShardThread>> threads_;

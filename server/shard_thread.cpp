@@ -19,6 +19,7 @@
 #include "server/logins/login_backends.hpp"
 #include "server/peers/peer_driver.hpp"
 #include "server/stalls/stall_watch.hpp"
+#include "server/stalls/work_audit.hpp"
 
 namespace warren::server {
 
@@ -160,7 +161,7 @@ void ShardThread::run_input(shard::ShardInput input) noexcept {
   const Now now = read_clocks();
   stalls_.on_progress(index_, now.instant_ms);
   shard_.set_large_body_bytes(shared_bytes_in_memory());
-  shard_.step(std::move(input), now, effects_);
+  step(std::move(input), now);
   const auto stepped = std::chrono::steady_clock::now();
   apply_effects(effects_);
   last_work = {stepped - begin, std::chrono::steady_clock::now() - stepped};
@@ -173,6 +174,11 @@ void ShardThread::run_input(shard::ShardInput input) noexcept {
   sync_soon();
   if constexpr (kChecksInvariants) check_invariants();
   if (shutting_down_) stop_if_idle();
+}
+
+void ShardThread::step(shard::ShardInput&& input, const Now& now) {
+  const WorkAudit audit(input);
+  shard_.step(std::move(input), now, effects_);
 }
 
 // A check takes longer the more messages there are, so the pause after it grows with its duration.
@@ -188,7 +194,7 @@ void ShardThread::run_pending_inputs() {
     running_inputs_.swap(pending_inputs_);
     for (shard::ShardInput& next : running_inputs_) {
       effects_.clear();
-      shard_.step(std::move(next), read_clocks(), effects_);
+      step(std::move(next), read_clocks());
       apply_effects(effects_);
     }
     running_inputs_.clear();
@@ -213,6 +219,11 @@ ClientConnection* ShardThread::connection(SessionId id) {
 std::span<char> ShardThread::body_space(SessionId id) const {
   const broker::session::Session* session = shard_.sessions().session(id);
   return session == nullptr ? std::span<char>() : session->body_space();
+}
+
+bool ShardThread::has_login(SessionId id) const {
+  const broker::session::Session* session = shard_.sessions().session(id);
+  return session != nullptr && session->has_login();
 }
 
 void ShardThread::apply_effects(shard::ShardEffects& effects) {

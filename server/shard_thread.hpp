@@ -63,12 +63,14 @@ class ShardThread final : public SessionThread {
   void run_input(shard::ShardInput input) noexcept override;
   void on_closed(SessionId session) override;
   std::span<char> body_space(SessionId session) const override;
+  bool has_login(SessionId session) const override;
   // Fulfils the promise with the response to shard::TakeSnapshot. Requires: this is the controller's shard.
   void take_snapshot(std::promise<raft::SnapshotBytes> promise);
 
  private:
   void apply_effects(shard::ShardEffects& effects);
   void ask_backend(broker::session::SessionRequest asked);
+  void step(shard::ShardInput&& input, const Now& now);
   void run_pending_inputs();
   void check_invariants();
   void sync_soon();

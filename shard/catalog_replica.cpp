@@ -174,7 +174,7 @@ constexpr Reaction reaction_to() {
   using namespace broker;
   if constexpr (kIsOneOf<Change, QueueCreated, QueueDeleted, OwnerChanged, MirrorsChanged, PartitionsChanged>) {
     return Reaction::queues;
-  } else if constexpr (kIsOneOf<Change, VhostDeleted, UserDeleted>) {
+  } else if constexpr (kIsOneOf<Change, VhostDeleted, UserDeleted, PermissionSet, PermissionCleared>) {
     return Reaction::sessions;
   } else if constexpr (kIsOneOf<Change, PolicySet, PolicyCleared>) {
     return Reaction::policies;
@@ -182,13 +182,19 @@ constexpr Reaction reaction_to() {
                                 NodeHealthChanged>) {
     return Reaction::nodes;
   } else {
-    static_assert(kIsOneOf<Change, ExchangeCreated, ExchangeDeleted, BindingCreated, BindingDeleted, VhostCreated,
-                           UserChanged, PermissionSet, PermissionCleared, NodeAdded, ClusterNameChanged,
-                           TopicPermissionSet, TopicPermissionCleared, VhostLimitsChanged, VhostMetadataChanged,
-                           UserLimitsChanged, ParameterSet, ParameterCleared, ReassignmentChanged, NodeLeaving,
-                           NodeDecommissioning, RebalanceChanged, ConditionalDeletionRecorded>);
+    static_assert(
+        kIsOneOf<Change, ExchangeCreated, ExchangeDeleted, BindingCreated, BindingDeleted, VhostCreated, UserChanged,
+                 NodeAdded, ClusterNameChanged, TopicPermissionSet, TopicPermissionCleared, VhostLimitsChanged,
+                 VhostMetadataChanged, UserLimitsChanged, ParameterSet, ParameterCleared, ReassignmentChanged,
+                 NodeLeaving, NodeDecommissioning, RebalanceChanged, ConditionalDeletionRecorded>);
     return Reaction::none;
   }
+}
+
+ReviewSessions review_after(const broker::Change& change) {
+  if (const auto* set = std::get_if<broker::PermissionSet>(&change)) return {set->user};
+  if (const auto* cleared = std::get_if<broker::PermissionCleared>(&change)) return {cleared->user};
+  return {};
 }
 
 }  // namespace
@@ -221,7 +227,7 @@ void CatalogReplica::react(const broker::CatalogChanges& applied, bool is_forced
     switch (std::visit([]<class Kind>(const Kind&) { return reaction_to<Kind>(); }, any)) {
       case Reaction::none: break;
       case Reaction::queues: react_to_queue(change, moves, actions); break;
-      case Reaction::sessions: actions.push_back(ReviewSessions{}); break;
+      case Reaction::sessions: actions.push_back(review_after(change)); break;
       case Reaction::policies: policies_changed = true; break;
       case Reaction::nodes:
         if (const auto* down = std::get_if<broker::NodeWentDown>(&change))

@@ -106,8 +106,10 @@ struct UpdatePartitions {
 struct CloseSessions {
   std::string reason;
 };
-// Closes the connections for which the catalog has a close_reason().
-struct ReviewSessions {};
+// Closes the connections for which the catalog has a close_reason(), and cancels the consumers that it forbids.
+struct ReviewSessions {
+  std::string user = {};  // only that user's sessions; empty: all
+};
 // Deletes the exclusive queues whose sessions on this shard have ended. A session normally deletes its own queues. But
 // if that deletion was committed only in a discarded generation, the queues reappear in the catalog, and no client
 // could use or delete them.

@@ -217,7 +217,7 @@ void Shard::on(Tick&) {
       sessions_.tick(SessionId(timer.number));
   }
   sessions_.repeat_flushes();
-  sessions_.run_turns();
+  sessions_.run_turns(delivery_.interrupted() && !pending_.outgoing_commands.empty());
   if (may_publish_waiting()) publishers_.publisher().publish_waiting();
   const SessionRef inspector = address_of(broker::Service::message_jobs);
   const bool publishers_wait = flow_.is_congested() || blocking_alarms() != 0;

@@ -46,6 +46,7 @@ struct ShardSettings {
   std::size_t peer_batch_bytes = limits::kPeerBatchBytes;     // see ShardSender
   // Work budget per step; a smaller one makes clients alternate more often.
   std::int64_t step_units = WorkBudget::kStepUnits;
+  std::size_t strangers_max = 16'384;  // connections that have not logged in; at least 1
   // The initial catalog, the same on every shard: the stored image or, if there is none, the result of these commands.
   std::shared_ptr<const broker::CatalogImage> catalog_image;
   std::vector<broker::Command> initial_commands;

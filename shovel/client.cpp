@@ -7,6 +7,7 @@
 
 #include "amqp/frame_writer.hpp"
 #include "amqp/properties.hpp"
+#include "broker/session/session_state.hpp"
 
 namespace warren::shovel {
 namespace {
@@ -163,6 +164,7 @@ void Client::log_in(const amqp::ConnectionStart& start) {
                               : ('\0' + uri_.user + '\0').append(uri_.password.reveal());
   amqp::Table properties{{{"product", "Warren"}, {"connection_name", std::string_view(name_)}}};
   properties.set("capabilities", std::move(capabilities));
+  if (uri_.is_relayed) properties.set(broker::session::kRelayedProperty, true);
   amqp::append_method_frame(
       output_, 0,
       amqp::ConnectionStartOk{std::move(properties), uri_.logs_in_by_certificate ? "EXTERNAL" : "PLAIN",

@@ -41,7 +41,7 @@ void define(Plan& plan, const ParameterDefinition& parameter, Result<Definition,
   // The author may have been an administrator when the parameter was set.
   if (definition && has_restricted_author(parameter, catalog)) {
     ++plan.version;
-    if (std::string error = withhold_keys(*definition); !error.empty()) definition = std::move(error);
+    if (std::string error = withhold_privileges(*definition); !error.empty()) definition = std::move(error);
   }
   if (parameter.id != 0 && definition)
     plan.definition = std::move(*definition);
@@ -250,15 +250,18 @@ void Planner::plan_federation(const Plan& object, const broker::EffectivePolicy*
     entries = value_of(*set);
   }
   if (!entries.is_array() || links_ > kLinksPerVhostMax) return;
+  const broker::PolicyDefinition* defined = catalog_.find_policy(vhost_, broker::PolicyKind::user, policy->user);
+  std::string_view chooser = defined == nullptr ? std::string_view() : defined->author;
+  if (chooser.empty() && set != nullptr) chooser = set->author;
   for (std::size_t count = 0; const JsonValue& entry : entries.get_array()) {
     if (++count > kUpstreamsPerObjectMax)
       return place({.key = object.key,
                     .definition = fmt::format("only the first {} upstreams are used", kUpstreamsPerObjectMax)});
-    if (entry.is_object()) plan_upstream(object, entry.get_object(), set);
+    if (entry.is_object()) plan_upstream(object, entry.get_object(), set, chooser);
   }
 }
 
-void Planner::plan_upstream(Plan plan, const JsonMap& entry, const ParameterDefinition* set) {
+void Planner::plan_upstream(Plan plan, const JsonMap& entry, const ParameterDefinition* set, std::string_view chooser) {
   plan.key.upstream = text_of(entry, "upstream");
   const ParameterDefinition* found = parameter(kUpstreamComponent, plan.key.upstream);
   if (found == nullptr) return;
@@ -281,7 +284,11 @@ void Planner::plan_upstream(Plan plan, const JsonMap& entry, const ParameterDefi
     plan.definition =
         "an upstream and the upstream set that overrides its keys must have the same author, unless one was set by an "
         "administrator";
-  const auto* upstream = std::get_if<Upstream>(&plan.definition);
+  auto* upstream = std::get_if<Upstream>(&plan.definition);
+  if (upstream != nullptr) {
+    restrict_sources(*upstream, vhost_name_, chooser, catalog_);
+    if (upstream->sources.front().is_relayed) plan.version = broker::hash_text(chooser, plan.version);
+  }
   if (upstream != nullptr) plan.key.source = plan.key.kind == LinkKind::queue ? upstream->queue : upstream->exchange;
   if (plan.key.source.empty()) plan.key.source = plan.key.name;
   if (upstream != nullptr && plan.key.kind == LinkKind::exchange && !catalog_.cluster_name().empty())

@@ -48,8 +48,8 @@ class Planner {
   void plan_migration(const Migration& planned);
   // `object`: has the kind, name, version and preferred node.
   void plan_federation(const Plan& object, const broker::EffectivePolicy* policy);
-  // `set`: the parameter that has `entry`; null: none.
-  void plan_upstream(Plan plan, const JsonMap& entry, const broker::ParameterDefinition* set);
+  // `set`: the parameter that has `entry`; null: none. `chooser`: see restrict_sources().
+  void plan_upstream(Plan plan, const JsonMap& entry, const broker::ParameterDefinition* set, std::string_view chooser);
   // Keeps the node of the plan if that can run it.
   void place(Plan plan);
 

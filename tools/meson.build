@@ -61,6 +61,7 @@ ctl_sources = files(
   'ctl/completion.cpp',
   'ctl/eval.cpp',
   'ctl/help/candidates.cpp',
+  'ctl/hide_secrets.cpp',
   'ctl/invocation.cpp',
   'ctl/node/cluster_port.cpp',
   'ctl/node/find_node.cpp',

@@ -17,9 +17,12 @@
 
 #include "amqp/emulated_release.hpp"
 #include "base/table_hash.hpp"
+#include "base/text/utf8.hpp"
 #include "manage/local/run_directory.hpp"
 #include "manage/local/user_files.hpp"
 #include "manage/secret/random.hpp"
+#include "persist/disk/guarded_open.hpp"
+#include "tools/ctl/hide_secrets.hpp"
 #include "tools/ctl/node/find_node.hpp"
 #include "tools/ctl/node/http_client.hpp"
 #include "tools/ctl/node/socket_client.hpp"
@@ -28,7 +31,6 @@
 #include "tools/ctl/print/progress_line.hpp"
 #include "tools/ctl/rabbitmqadmin/run.hpp"
 #include "tools/ctl/run.hpp"
-#include "tools/ctl/symlinks.hpp"
 
 namespace {
 
@@ -54,19 +56,31 @@ std::optional<std::string> read_password() {
   return line.empty() ? std::nullopt : std::optional(std::move(line));
 }
 
+// The user may name a pipe or a device, such as /dev/stdout. Root must not follow a node's user to one.
+warren::persist::FileDescriptor open_output(const std::string& path, mode_t mode) {
+  struct stat name {};
+  struct stat target {};
+  const bool is_special =
+      ::lstat(path.c_str(), &name) == 0 && ::stat(path.c_str(), &target) == 0 && !S_ISREG(target.st_mode);
+  if (!is_special || (::geteuid() == 0 && name.st_uid != 0))
+    return warren::persist::open_guarded(path, O_WRONLY | O_CREAT, mode);
+  return warren::persist::FileDescriptor(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
+}
+
 // Definitions contain password hashes and credentials, so only the owner may read the file, also if it existed.
 // The list of plugins is no secret, and root writes it for the user of the node.
 bool write_file(const std::string& path, std::string_view text) {
   const bool is_plugins_file = path == warren::ctl::plugins_file(environment);
   const mode_t mode = is_plugins_file ? 0644 : 0600;
-  const int descriptor = ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC | warren::ctl::symlink_guard(path), mode);
-  std::FILE* const file = descriptor < 0 ? nullptr : ::fdopen(descriptor, "wb");
-  if (file == nullptr) return false;
+  const warren::persist::FileDescriptor file = open_output(path, mode);
   struct stat about {};
-  bool is_good = ::fstat(descriptor, &about) == 0;
-  if (is_good && S_ISREG(about.st_mode)) is_good = ::fchmod(descriptor, mode) == 0 && ::ftruncate(descriptor, 0) == 0;
-  is_good = is_good && std::fwrite(text.data(), 1, text.size(), file) == text.size();
-  return std::fclose(file) == 0 && is_good;
+  if (!file.is_open() || ::fstat(file.number(), &about) != 0) return false;
+  if (S_ISREG(about.st_mode) && (::fchmod(file.number(), mode) != 0 || ::ftruncate(file.number(), 0) != 0))
+    return false;
+  std::FILE* const stream = ::fdopen(::dup(file.number()), "wb");
+  if (stream == nullptr) return false;
+  const bool is_written = std::fwrite(text.data(), 1, text.size(), stream) == text.size();
+  return std::fclose(stream) == 0 && is_written;
 }
 
 void print(std::FILE* file, std::string_view text) {
@@ -102,6 +116,8 @@ std::string version_of(const std::string& program) {
 }  // namespace
 
 int main(int argc, char** argv) {
+  const std::vector<std::string> words(argv + std::min(argc, 1), argv + argc);
+  warren::ctl::hide_secrets({argv + std::min(argc, 1), argv + argc});
   warren::set_table_hash_key(warren::manage::random_value<warren::RandomKey>());
   const std::string program = argc > 0 ? base_name(argv[0]) : "warrenctl";
   warren::ctl::ProgressLine progress([](std::string_view text) { print(stderr, text); }, kProgressAfter);
@@ -118,7 +134,7 @@ int main(int argc, char** argv) {
       .err =
           [&progress](std::string_view text) {
             progress.hide();
-            print(stderr, text);
+            print(stderr, warren::printable_lines(text));
           },
       .read_password = read_password,
       .open = open_node,
@@ -134,8 +150,8 @@ int main(int argc, char** argv) {
   };
   try {
     if (program == warren::ctl::rabbitmqadmin::kProgram)
-      return warren::ctl::rabbitmqadmin::run({argv + 1, argv + argc}, tool_environment, environment("HOME"));
-    return warren::ctl::run({argv + std::min(argc, 1), argv + argc}, tool_environment);
+      return warren::ctl::rabbitmqadmin::run(words, tool_environment, environment("HOME"));
+    return warren::ctl::run(words, tool_environment);
   } catch (const std::exception& error) {
     progress.hide();
     fmt::print(stderr, "Error:\n{}\n", error.what());

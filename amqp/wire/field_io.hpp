@@ -20,6 +20,7 @@ enum class DecodeStatus : std::uint8_t {
   malformed,       // bytes are missing, or remain at the end
   bad_utf8,        // a name that is not UTF-8
   bad_table,       // a table that does not decode
+  too_deep,        // a table that is nested deeper than limits::kTableDepthMax
   unknown_method,  // unknown class or method
 };
 
@@ -68,7 +69,8 @@ class FieldReader {
     if (!take_long(body)) return;
     if (body.empty()) return field.entries.clear();
     Result<Table, DecodeError> table = decode_table(body);
-    if (!table.ok()) return fail(DecodeStatus::bad_table);
+    if (!table.ok())
+      return fail(table.error() == DecodeError::too_deep ? DecodeStatus::too_deep : DecodeStatus::bad_table);
     field = std::move(*table);
   }
 

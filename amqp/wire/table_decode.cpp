@@ -1,9 +1,11 @@
 // Decodes and validates field tables. Both share one parser; without an output it only validates and does not allocate.
 #include <bit>
 #include <cmath>
+#include <utility>
 
 #include "amqp/table.hpp"
 #include "amqp/wire/value_tags.hpp"
+#include "base/work_budget.hpp"
 
 namespace warren::amqp {
 
@@ -12,6 +14,12 @@ namespace {
 class TableParser {
  public:
   explicit TableParser(std::string_view bytes) : left_(bytes) {}
+  TableParser(const TableParser&) = delete;
+  TableParser& operator=(const TableParser&) = delete;
+  // The price of a message covers ordinary headers, but a frame can contain 130,000 values.
+  ~TableParser() {
+    if (units_ > kOrdinaryUnits) WorkBudget::spend_from_all(units_);
+  }
 
   // Parses entries up to the end of the input. `depth` counts the enclosing tables and arrays. `out` may be null.
   bool table(Table* out, int depth) {
@@ -55,6 +63,10 @@ class TableParser {
   DecodeError error() const { return error_; }
 
  private:
+  static constexpr std::uint64_t kOrdinaryUnits = 256;
+  static constexpr std::uint64_t kSkippedUnits = 1;
+  static constexpr std::uint64_t kDecodedUnits = 4;
+
   // Stops before the value of the first entry with this name.
   bool skip_to(std::string_view wanted) {
     for (std::string_view name; short_bytes(name);) {
@@ -147,13 +159,16 @@ class TableParser {
     if (!long_bytes(body)) return false;
     TableParser inside(body);
     Nested* nested = out == nullptr ? nullptr : &out->data.emplace<Nested>();
-    return (inside.*read)(nested, depth) || fail(inside.error());
+    const bool is_valid = (inside.*read)(nested, depth);
+    units_ += std::exchange(inside.units_, 0);
+    return is_valid || fail(inside.error());
   }
 
   // Parses a tag and its value. `depth` is that of the enclosing table or array.
   bool any_value(Value* out, int depth) {
     char tag = 0;
     if (!integer(tag)) return false;
+    units_ += out == nullptr ? kSkippedUnits : kDecodedUnits;
     switch (tag) {
       case 'V': return true;
       case 't': return bool_value(out);
@@ -179,9 +194,15 @@ class TableParser {
 
   std::string_view left_;
   DecodeError error_ = DecodeError::truncated;
+  std::uint64_t units_ = 0;  // of WorkBudget
 };
 
 }  // namespace
+
+std::string too_deep_text(std::string_view what) {
+  return std::string(what) + " are nested deeper than the limit of " + std::to_string(limits::kTableDepthMax) +
+         " levels";
+}
 
 Result<Table, DecodeError> decode_table(std::string_view body, int depth) {
   Table table;

@@ -15,15 +15,15 @@
 namespace warren {
 namespace {
 
-void write_control(char c, std::string& out) {
+// `c`: a code point up to U+009F.
+void write_control(unsigned char c, std::string& out) {
   switch (c) {
     case '\n': out += "\\n"; return;
     case '\r': out += "\\r"; return;
     case '\t': out += "\\t"; return;
     default: {
       constexpr std::string_view kDigits = "0123456789abcdef";
-      const char escape[] = {
-          '\\', 'u', '0', '0', kDigits[static_cast<std::size_t>(c) / 16], kDigits[static_cast<std::size_t>(c) % 16]};
+      const char escape[] = {'\\', 'u', '0', '0', kDigits[c / 16], kDigits[c % 16]};
       out.append(escape, sizeof escape);
     }
   }
@@ -41,8 +41,8 @@ void write_text(std::string_view text, std::string& out) {
       out += kUtf8Replacement;
     else if (c == '"' || c == '\\')
       (out += '\\') += c;
-    else if (static_cast<unsigned char>(c) < ' ' || c == '\x7f')
-      write_control(c, out);
+    else if (control_character_bytes(text.substr(at)) != 0)
+      write_control(static_cast<unsigned char>(text[at + bytes - 1]), out);
     else
       out.append(text, at, bytes);
     at += bytes == 0 ? 1 : bytes;

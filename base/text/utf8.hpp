@@ -40,7 +40,13 @@ inline bool is_utf8(std::string_view text) {
 // within that limit. Requires: bytes_max >= 3.
 std::string shortened_text(std::string_view text, std::size_t bytes_max);
 
-// Replaces control characters with \xNN, so that names cannot forge lines or control a terminal.
-std::string printable_text(std::string_view text);
+// Returns the length of the control character at the beginning of the text, or zero. That includes U+0080 to U+009F:
+// terminals read U+009B as the start of a control sequence. Requires: the text is not empty.
+std::size_t control_character_bytes(std::string_view text);
+
+// Replaces control characters with \xNN, so that names cannot forge lines or control a terminal. `kept`: exceptions.
+std::string printable_text(std::string_view text, std::string_view kept = {});
+// The same for a text with a layout of its own.
+inline std::string printable_lines(std::string_view text) { return printable_text(text, "\n\t"); }
 
 }  // namespace warren

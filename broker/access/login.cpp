@@ -8,6 +8,7 @@
 #include "base/limits.hpp"
 #include "base/password.hpp"
 #include "broker/access/directory_name.hpp"
+#include "broker/access/private_address.hpp"
 #include "broker/catalog/catalog.hpp"
 
 namespace warren::access {
@@ -141,11 +142,25 @@ void Login::take_answer(std::size_t index, const BackendReply& reply, const Cont
   ask(index, context);
 }
 
-void Login::accept(Attempt& attempt, const LoginRules& rules) {
+std::string Login::why_too_far(const Attempt& attempt, const LoginRules& rules) const {
+  if (credentials_.is_loopback && !credentials_.is_relayed) return {};
   const std::string& name = attempt.identity.name;
-  if (!credentials_.is_loopback && rules.is_loopback_only(name, attempt.entry))
-    result_ = {LoginResult::Status::not_local, nullptr, fmt::format("user '{}' can only connect via localhost", name),
-               true};
+  const std::string_view relayed =
+      credentials_.is_relayed ? ", and not through a proxy or a non-administrator's link" : "";
+  if (rules.is_loopback_only(name, attempt.entry))
+    return fmt::format("user '{}' can only connect via localhost{}", name, relayed);
+  if (rules.guest_reach == GuestReach::anywhere || name != "guest" || credentials_.password != Secret("guest"))
+    return {};
+  if (rules.guest_reach == GuestReach::loopback)
+    return "user 'guest' has its default password although a password variable is set, so it can only connect via "
+           "localhost";
+  if (!credentials_.is_relayed && is_private_address(credentials_.address)) return {};
+  return fmt::format("user 'guest' has its default password, so it can only connect from a private network{}", relayed);
+}
+
+void Login::accept(Attempt& attempt, const LoginRules& rules) {
+  if (std::string why = why_too_far(attempt, rules); !why.empty())
+    result_ = {LoginResult::Status::not_local, nullptr, std::move(why), true};
   else
     result_ = {LoginResult::Status::accepted, Principal::of_login(attempt.entry, std::move(attempt.identity),
                                                                   credentials_.password.value_or(Secret()))};

@@ -17,10 +17,14 @@ namespace warren::access {
 // The reason for a wrong password and for an unknown name in the catalog, as in RabbitMQ.
 inline constexpr std::string_view kInvalidCredentials = "invalid credentials";
 
+// From where the user guest may log in with its default password, if loopback_users does not list it.
+enum class GuestReach : std::uint8_t { anywhere, private_networks, loopback };
+
 // The operator's settings.
 struct LoginRules {
   std::vector<ChainEntry> chain = {ChainEntry()};  // auth_backends; not empty
   std::set<std::string> loopback_users = {"guest"};
+  GuestReach guest_reach = GuestReach::anywhere;  // restricted in the container image
 
   bool uses(Backend backend) const;
   bool has_external_backend() const;
@@ -34,6 +38,9 @@ struct Credentials {
   std::optional<Secret> password;  // none: a certificate has proven the name
   std::string address = {};        // of the client, without the port
   bool is_loopback = false;        // the client is on this host
+  // The connection acts for somebody who may be anywhere: a proxy's client, or the author of a shovel. It is never
+  // local, whatever its address.
+  bool is_relayed = false;
 };
 
 // Returns the name under which LoginThrottle counts the failures of these credentials. None for a token: its clients
@@ -103,6 +110,8 @@ class Login {
   std::optional<BackendReply> ask_catalog(const Attempt& attempt, UserQuestion& question,
                                           const broker::Catalog& catalog);
   void take_answer(std::size_t index, const BackendReply& reply, const Context& context);
+  // Returns why the user may not log in from where it is; empty: it may.
+  std::string why_too_far(const Attempt& attempt, const LoginRules& rules) const;
   void accept(Attempt& attempt, const LoginRules& rules);
   void refuse();
   void explain(std::size_t index, const BackendReply& reply);

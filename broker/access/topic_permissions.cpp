@@ -10,6 +10,16 @@ constexpr std::string_view kEveryTopic = ".*";
 
 }  // namespace
 
+bool restricts_topics(const broker::Catalog& catalog, VhostId vhost, std::string_view user, std::string_view exchange,
+                      Permission permission) {
+  const broker::TopicPermissionDefinition* found = catalog.tenants().topic_permission(vhost, user, exchange);
+  if (found == nullptr) return false;
+  std::string_view pattern = permission == Permission::write ? found->write : found->read;
+  if (pattern.starts_with('^')) pattern.remove_prefix(1);
+  if (pattern.ends_with('$')) pattern.remove_suffix(1);
+  return pattern != kEveryTopic;
+}
+
 void append_quoted(std::string& pattern, std::string_view text) {
   constexpr std::string_view kSpecial = R"(\^$.|?*+()[]{}-)";
   for (const char c : text) {

@@ -30,6 +30,10 @@ class TopicPermissions {
   std::vector<Rule> rules_;  // the most recently used is last
 };
 
+// Whether a local user has a topic permission for this exchange that may refuse some routing key.
+bool restricts_topics(const broker::Catalog& catalog, VhostId vhost, std::string_view user, std::string_view exchange,
+                      Permission permission);
+
 // Appends the text in a form that a regular expression matches literally.
 void append_quoted(std::string& pattern, std::string_view text);
 

@@ -125,6 +125,12 @@ CheckError check_new_exchange(const ExchangeDefinition& wanted, std::string_view
   return check_exchange_arguments(wanted);
 }
 
+CheckError check_argument_count(const amqp::Table& arguments) {
+  if (arguments.size() <= limits::kArgumentsMax) return {};
+  return precondition_failed("too many arguments: " + std::to_string(arguments.size()) + ", but the limit is " +
+                             std::to_string(limits::kArgumentsMax));
+}
+
 CheckError check_no_deduplication(const ExchangeDefinition& wanted, std::string_view vhost) {
   if (!asks_for_deduplication(wanted.arguments)) return {};
   return precondition_failed("invalid arg " + quoted(kDeduplicationSwitch) + " for " +

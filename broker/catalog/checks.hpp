@@ -34,6 +34,10 @@ ClientError unknown_vhost(std::string_view name);
 // 404, for a command whose vhost was deleted in the meantime.
 ClientError vhost_deleted();
 
+// A new queue, exchange, binding or consumer has at most limits::kArgumentsMax arguments. Checked only before a
+// proposal, because earlier versions have stored more.
+CheckError check_argument_count(const amqp::Table& arguments);
+
 // ---- exchange.declare, in the order of RabbitMQ's checks ----
 
 // The type is registered.

@@ -29,6 +29,8 @@ struct PolicyDefinition {
   ApplyTo apply_to = ApplyTo::all;
   std::int64_t priority = 0;  // the highest matching one is effective; among equal ones the first by name
   amqp::Table definition;     // integers have 64 bits, texts are long strings
+  // Only of a federation policy that a user without the tag `administrator` has set (shovel::restrict_sources()).
+  std::string author = {};
 };
 
 // The merged policies of one queue or exchange.

@@ -267,12 +267,19 @@ inline bool has_long_properties(const Message& message) {
   return message.properties().size() > limits::kShortPropertiesBytesMax;
 }
 
+// The units of WorkBudget that a queue may need to search long properties, as it does for a deduplication key.
+inline std::uint64_t property_units(const Message& message) {
+  constexpr std::size_t kBytesPerUnit = 4;
+  const std::size_t bytes = message.properties().size();
+  return bytes <= limits::kShortPropertiesBytesMax ? 0 : bytes / kBytesPerUnit;
+}
+
 // The WorkBudget units to charge for each queue of a fanout, for copying the message to the WAL and to other nodes.
 // This limits a step to about 10 MB of such copies, after which flow control can stop the publisher. A large message
 // costs nothing, because it is not copied.
 inline std::uint64_t copy_units(const Message& message) {
   constexpr std::size_t kBytesPerUnit = 32;
-  return message.is_large() ? 0 : message.footprint_bytes() / kBytesPerUnit;
+  return (message.is_large() ? 0 : message.footprint_bytes() / kBytesPerUnit) + property_units(message);
 }
 
 // Selects the message header, if any, into which the session writes Delivery::counter.

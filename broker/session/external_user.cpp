@@ -58,9 +58,9 @@ void Session::renew_token(std::string_view token, SessionContext& context) {
   if (!user.entry().uses(access::Backend::oauth2)) return session_.send(0, amqp::ConnectionUpdateSecretOk{});
   session_.may_move = false;  // the reply comes to this shard
   const ClientAddress& client = session_.client;
-  renewal_ = std::make_unique<SessionLogin>(
-      access::Credentials{user.identity().name, Secret(std::string(token)), client.address, client.loopback}, session_,
-      context);
+  renewal_ = std::make_unique<SessionLogin>(access::Credentials{user.identity().name, Secret(std::string(token)),
+                                                                client.address, client.loopback, client.is_relayed},
+                                            session_, context);
   renewal_->start(session_, context);
   if (renewal_->result()) finish_renewal(context);
 }
@@ -76,6 +76,14 @@ void Session::finish_renewal(SessionContext& context) {
   timers_.end_token_at(to_instant(result.user->identity().ends_at_ms, context.now));
   session_.send(0, amqp::ConnectionUpdateSecretOk{});
   apply_new_rights(context);
+}
+
+bool Session::has_forbidden_consumers(SessionContext& context) {
+  bool is_found = false;
+  channels_.for_each([&](Channel& channel) {
+    is_found = is_found || !forbidden_consumers(MethodContext{session_, channel, context}).empty();
+  });
+  return is_found;
 }
 
 void Session::apply_new_rights(SessionContext& context) {

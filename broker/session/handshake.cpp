@@ -149,6 +149,7 @@ Handshake::Result Handshake::on_start_ok(const amqp::ConnectionStartOk& method, 
   session.capabilities = read_capabilities(method.client_properties);
   session.provided_name = read_name(method.client_properties);
   session.is_user = !is_brokers_own(session.client, method.client_properties);
+  session.client.is_relayed = method.client_properties.find(kRelayedProperty) != nullptr;
   std::string properties = encode(method.client_properties);
   if (context.client_properties == nullptr || *context.client_properties != properties)
     context.client_properties = std::make_shared<const std::string>(std::move(properties));

@@ -67,6 +67,7 @@ ReadCredentials read_credentials(std::string_view mechanism, std::string_view re
   if (!credentials) return invalid_response(mechanism);
   credentials->address = client.address;
   credentials->is_loopback = client.loopback;
+  credentials->is_relayed = client.is_relayed;
   return *std::move(credentials);
 }
 

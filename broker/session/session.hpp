@@ -60,6 +60,10 @@ class Session {
   void on_peer_change(const PeerChange& change, SessionContext& context);
   // A reply to one of its SessionRequests.
   void on_backend_reply(access::RequestId id, const access::BackendReply& reply, SessionContext& context);
+  // Whether the user may no longer read the queue of a consumer. Asks no backend.
+  bool has_forbidden_consumers(SessionContext& context);
+  // Ends the cached routes, and the consumers that are no longer allowed.
+  void apply_new_rights(SessionContext& context);
   // next_deadline() has passed.
   void tick(SessionContext& context);
   // Call when alarms or the state of storage may have changed.
@@ -109,6 +113,7 @@ class Session {
   const SessionState& session_state() const { return session_; }
   std::size_t channels() const { return channels_.size(); }
   bool running() const { return state_ == State::running; }
+  bool has_login() const { return session_.rights.user() != nullptr; }
   // Whether force_close() waits only for the methods that the client has already sent.
   bool is_forced_to_close() const { return forced_close_ != nullptr; }
   bool is_finishing_methods() const { return state_ == State::finishing_methods && !wants_close_; }
@@ -177,8 +182,6 @@ class Session {
   void take_backend_reply(access::RequestId id, const access::BackendReply& reply, SessionContext& context);
   void renew_token(std::string_view token, SessionContext& context);
   void finish_renewal(SessionContext& context);
-  // Ends the cached routes, and the channels with consumers that are no longer allowed.
-  void apply_new_rights(SessionContext& context);
   void on_token_ended(SessionContext& context);
   // Methods of the connection must wait for the reply.
   bool waits_for_login() const {

@@ -47,8 +47,11 @@ enum class LinkRole : std::uint8_t {
   federation,  // queue.declare-ok counts only the consumers that wait for messages (Inspect::counts_demand)
   migration,   // a publish goes to the channel's last declared queue, whatever its exchange and routing key
 };
-// In the reserved field of a migration's basic.publish: the message is flagged as redelivered.
-inline constexpr std::uint16_t kRedeliveredTicket = 1;
+// Bits in the reserved field of a migration's basic.publish.
+inline constexpr std::uint16_t kRedeliveredTicket = 1;  // the message is flagged as redelivered
+inline constexpr std::uint16_t kDeadLetterTicket = 2;   // Warren has written its x-death header
+// A link with this client property acts for a user who is not an administrator. So it does not count as local.
+inline constexpr std::string_view kRelayedProperty = "x-relayed";
 
 struct ClientAddress {
   std::string name;  // "127.0.0.1:41234 -> 127.0.0.1:5672"
@@ -61,6 +64,7 @@ struct ClientAddress {
   // For an internal connection or a link: who has logged in elsewhere. The credentials that it sends do not count.
   access::PrincipalPtr user = {};
   bool is_health_check = false;  // of an internal connection
+  bool is_relayed = false;       // see access::Credentials, and kRelayedProperty
 
   // A migration must not take the places of the clients for which it runs.
   bool counts_towards_limits() const { return link != LinkRole::migration; }

@@ -20,7 +20,8 @@ void continue_commit(UnfinishedCommit& commit, SessionContext& context) {
   while (!commit.publishes.empty() && !context.work.spent()) {
     BufferedPublish publish = commit.publishes.pop_front();
     resolve_buffered(context.catalog, commit.publisher.node, *publish.message, publish.queues, targets);
-    context.work.spend(publish.commit_units() + targets.queues.size() * kQueueUnits);
+    context.work.spend(publish.commit_units() +
+                       targets.queues.size() * (kQueueUnits + property_units(*publish.message)));
     for (const QueueRef& queue : targets.queues)
       context.queue_commands.push_back({queue, Enqueue{.message = publish.message,
                                                        .publisher = commit.publisher,

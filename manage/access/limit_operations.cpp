@@ -112,16 +112,29 @@ RequestStep clear_user_limits(const JsonMap& arguments, const AdminContext& cont
   return propose(broker::SetUserLimits{user->name, left});
 }
 
-RequestStep list_user_limits(const JsonMap& arguments, const AdminContext& context) {
-  const std::string_view name = text_of(arguments, "user");
-  if (name.empty() || flag_of(arguments, "global")) return AdminResult(user_limit_rows(context.catalog));
-  const broker::UserDefinition* user = context.catalog.find_user(name);
-  if (user == nullptr) return AdminResult(no_such_user(name));
-  return AdminResult(JsonValue(limits_map(user->limits)));
+// Only administrators may learn the names of other users.
+bool may_see_limits(std::string_view user, const AdminContext& context) {
+  const access::Principal& caller = *context.user->principal();
+  return context.catalog.find_user(user) != nullptr &&
+         (caller.is_operator() || caller.has_tag(context.catalog, "administrator") || user == caller.account());
 }
 
-bool limited_user_exists(const JsonMap& path, const broker::Catalog& catalog) {
-  return catalog.find_user(text_of(path, "user")) != nullptr;
+RequestStep list_user_limits(const JsonMap& arguments, const AdminContext& context) {
+  const std::string_view name = text_of(arguments, "user");
+  if (name.empty() || flag_of(arguments, "global")) {
+    JsonList rows;
+    for (JsonValue& row : user_limit_rows(context.catalog))
+      if (may_see_limits(text_of(row.as_object(), "user"), context)) rows.push_back(std::move(row));
+    return AdminResult(std::move(rows));
+  }
+  if (!may_see_limits(name, context)) return AdminResult(no_such_user(name));
+  return AdminResult(JsonValue(limits_map(context.catalog.find_user(name)->limits)));
+}
+
+// The response keeps only the row of the user in the path.
+RequestStep list_limits_in_path(const ApiRequest& request, const AdminContext& context) {
+  const std::string_view name = text_of(request.path, "user");
+  return may_see_limits(name, context) ? list_user_limits({}, context) : AdminResult(no_such_user(name));
 }
 
 const Operation kLimitOperations[] = {
@@ -194,7 +207,10 @@ const Operation kLimitOperations[] = {
      .run = list_user_limits,
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/user-limits", respond_plain_list},
-                {"GET", "/api/user-limits/{user}", respond_plain_list, limited_user_exists}}},
+                {.method = "GET",
+                 .path = "/api/user-limits/{user}",
+                 .respond = respond_plain_list,
+                 .list = list_limits_in_path}}},
 };
 
 }  // namespace

@@ -55,8 +55,9 @@ RequestStep get_login(const JsonMap&, const AdminContext& context) {
 
 RequestStep change_login(const JsonMap&, const AdminContext&) { return AdminResult(JsonValue()); }
 
-// A copy of the cookie must end too. If the catalog cannot change now, the browser still loses its own. So it is
-// for an external user, of whom the catalog keeps nothing.
+// A copy of the cookie must end too. If the catalog cannot change now, the node repeats the command later
+// (server/admin/pending_logouts.hpp). For an external user, of whom the catalog keeps nothing, only the browser's own
+// cookie ends.
 RequestStep log_out(const ApiRequest& request, const AdminContext& context) {
   const access::Principal& user = *context.user->principal();
   if (request.login_end_s == 0 || !context.app_running || !user.is_in_catalog()) return AdminResult(JsonValue());
@@ -113,7 +114,12 @@ const Operation kWebOperations[] = {
      .required_tag = RequiredTag::management,
      .routes =
          {{.method = "POST", .path = "/api/web-login", .respond = respond_cookie, .issues_token = true, .id = "log_in"},
-          {.method = "DELETE", .path = "/api/web-login", .respond = respond_cookie, .list = log_out, .id = "log_out"}}},
+          {.method = "DELETE",
+           .path = "/api/web-login",
+           .respond = respond_cookie,
+           .list = log_out,
+           .ends_login = true,
+           .id = "log_out"}}},
     {.name = "get_login",
      .meaning = "Shows the authenticated user, the responding node, and the state and alarms of every node",
      .is_command = false,

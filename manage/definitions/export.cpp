@@ -333,6 +333,7 @@ class Exporter final : public TextSource {
       if (policy.kind != broker::PolicyKind::user) return;
       JsonMap written = policy_map(policy);
       written["name"] = policy.name;
+      if (!policy.author.empty()) written["author"] = policy.author;
       add(std::move(written), vhost);
     });
   }

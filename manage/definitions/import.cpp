@@ -11,6 +11,7 @@
 #include <set>
 #include <utility>
 
+#include "base/features.hpp"
 #include "base/limits.hpp"
 #include "base/password.hpp"
 #include "base/work_budget.hpp"
@@ -365,7 +366,10 @@ class ImportReader::Reader {
 
   void add_policy(ObjectReader& fields, const std::string& vhost, PolicyKind kind, std::string name) {
     count(catalog_.find_policy(id_of(vhost), kind, name) != nullptr);
-    add(ImportStage::settings, broker::SetPolicy{vhost, read_policy_fields(fields, kind, std::move(name))});
+    broker::PolicyDefinition policy = read_policy_fields(fields, kind, std::move(name));
+    if (!fields.text("author", "").empty() && catalog_.feature_level() >= kPolicyAuthors.level)
+      policy.author = read_name(fields, "author", warren::limits::kUserNameBytesMax);
+    add(ImportStage::settings, broker::SetPolicy{vhost, std::move(policy)});
   }
 
   void read_exchange(ObjectReader& object) {

@@ -36,6 +36,7 @@ struct Route {
   HttpResponse (*without_vhost)() = nullptr;  // the response if the vhost of the path does not exist; null: status 404
   std::string_view absent_reason = {};        // of status 404 after POST; empty: the text of the error
   bool issues_token = false;                  // see ApiRequest::login_token
+  bool ends_login = false;                    // that of ApiRequest::login_end_s
   bool runs_on_node = false;                  // the member {node} runs the command, with only the preset
   std::string_view id = {};                   // in the OpenAPI file; empty: it follows from operation and path
   const Operation* operation = nullptr;       // set by routes_of()

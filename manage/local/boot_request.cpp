@@ -6,11 +6,11 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <cstring>
 #include <fstream>
 #include <sstream>
 
 #include "base/limits.hpp"
+#include "persist/disk/guarded_open.hpp"
 
 namespace warren::manage {
 namespace {
@@ -41,14 +41,13 @@ Result<Done, std::string> add_boot_request(const std::string& data_dir, const Bo
   for (const ForgottenNode& node : request.forgotten)
     text += fmt::format("forget {} {}\n", node.id.value, node.incarnation);
   const std::string path = boot_request_path(data_dir);
-  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_CLOEXEC, kReadableByAll);
-  const bool is_written = file >= 0 && ::fchmod(file, kReadableByAll) == 0 &&
-                          ::write(file, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
-                          ::fsync(file) == 0;
-  const int error = errno;
-  if (file >= 0) ::close(file);
+  const persist::FileDescriptor file =
+      persist::open_guarded(path, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW, kReadableByAll);
+  const bool is_written = file.is_open() && ::fchmod(file.number(), kReadableByAll) == 0 &&
+                          ::write(file.number(), text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
+                          ::fsync(file.number()) == 0;
   if (is_written) return Done{};
-  return fmt::format("cannot write {}: {}", path, std::strerror(error));
+  return fmt::format("cannot write {}: {}", path, persist::describe_open_error(errno));
 }
 
 void remove_boot_request(const std::string& data_dir) { ::unlink(boot_request_path(data_dir).c_str()); }

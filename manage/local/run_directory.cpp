@@ -9,10 +9,13 @@
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
+#include <climits>
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
 #include <memory>
+
+#include "persist/disk/guarded_open.hpp"
 
 namespace warren::manage {
 namespace {
@@ -96,8 +99,8 @@ std::vector<std::string> recorded_data_directories(const std::string& directory)
   std::error_code error;
   for (std::filesystem::directory_iterator at(directory, error), end; !error && at != end; at.increment(error)) {
     if (at->path().extension() != kDataSuffix) continue;
-    std::ifstream file(at->path());
-    if (std::string path; std::getline(file, path)) found.push_back(std::move(path));
+    const std::string text = persist::read_guarded(at->path(), PATH_MAX + 1).value_or("");
+    if (!text.empty()) found.push_back(text.substr(0, text.find('\n')));
   }
   return found;
 }

@@ -87,7 +87,8 @@ RequestStep restore_messages(const JsonMap& arguments, const AdminContext& conte
     broker::MessageParts message;
     if (count == limits::kRestoredMessagesMax || !broker::read_whole_message(reader, message))
       return AdminResult(invalid_argument("the messages are not a valid batch as sent by restore_queue"));
-    step.task.publish({.ticket = broker::session::kRedeliveredTicket,
+    const std::uint16_t death = message.traits.dead_lettered ? broker::session::kDeadLetterTicket : 0;
+    step.task.publish({.ticket = static_cast<std::uint16_t>(broker::session::kRedeliveredTicket | death),
                        .exchange = message.exchange,
                        .routing_key = message.routing_key},
                       message.properties, message.body);

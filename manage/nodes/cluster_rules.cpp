@@ -210,7 +210,8 @@ class ClusterRules {
   Problem link_refused(const MemberStatus& member) const {
     return {fmt::format("Nodes {} and {} refuse to connect: {}.", cluster_.node, member.name, member.refusal),
             {{"Fix the cause and restart the node. Every node needs its own data directory and the same cluster "
-              "secret, and either all or none must use inter-node TLS. If a node has started without its data, restore "
+              "secret, and either all or none must set cluster.ssl_options. If a node has started without its data, "
+              "restore "
               "its data directory, or run join_cluster on that node."}}};
   }
 

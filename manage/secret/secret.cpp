@@ -166,6 +166,10 @@ std::string sign_transcript(std::string_view secret, const cluster::HandshakeTra
   return hmac_sha256(secret, encode(transcript));
 }
 
+Secret derive_tls_key(const Secret& secret, const cluster::HandshakeTranscript& transcript) {
+  return hmac_sha256(secret.reveal(), "tls key " + encode(transcript));
+}
+
 bool equal_proofs(std::string_view one, std::string_view other) {
   return one.size() == other.size() && CRYPTO_memcmp(one.data(), other.data(), one.size()) == 0;
 }

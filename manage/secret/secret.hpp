@@ -52,6 +52,8 @@ std::string fingerprint_of(const Secret& secret, std::uint64_t cluster);
 
 // HMAC-SHA256 of the transcript, with the secret as key.
 std::string sign_transcript(std::string_view secret, const cluster::HandshakeTranscript& transcript);
+// The key that encrypts the connection of this handshake. It differs from every proof, because those are visible.
+Secret derive_tls_key(const Secret& secret, const cluster::HandshakeTranscript& transcript);
 // Compares in constant time.
 bool equal_proofs(std::string_view one, std::string_view other);
 

@@ -8,9 +8,12 @@
 #include <utility>
 
 #include "amqp/json_values.hpp"
+#include "base/features.hpp"
 #include "base/regex.hpp"
 #include "base/work_budget.hpp"
+#include "broker/access/topic_permissions.hpp"
 #include "broker/catalog/assignment/member_commands.hpp"
+#include "broker/catalog/checks.hpp"
 #include "broker/catalog/policies/policy_checks.hpp"
 #include "broker/definitions/erlang_terms.hpp"
 #include "broker/queue/queue_types.hpp"
@@ -26,6 +29,7 @@
 #include "manage/replication/member_changes.hpp"
 #include "manage/topology/policy_preview.hpp"
 #include "manage/topology/policy_rows.hpp"
+#include "shovel/definitions/definitions.hpp"
 
 namespace warren::manage {
 namespace {
@@ -78,6 +82,25 @@ Result<broker::PolicyDefinition, AdminError> read_policy(PolicyKind kind, const 
 
 AdminError no_such_policy() { return {"Parameter does not exist", kUnavailable, "no_such_policy", {}}; }
 
+// A policy forwards messages with any routing key, which would bypass the user's topic permissions.
+std::optional<AdminError> check_topics(const broker::PolicyDefinition& policy, const std::string& vhost_name,
+                                       const AdminContext& context) {
+  const access::Principal& user = *context.user->principal();
+  if (!user.has_catalog_permissions() || user.has_tag(context.catalog, "administrator")) return std::nullopt;
+  const VhostId vhost = context.catalog.find_vhost(vhost_name)->id;
+  for (const std::string_view key : {"dead-letter-exchange", "alternate-exchange"}) {
+    const amqp::Value* exchange = policy.definition.find(key);
+    if (exchange != nullptr &&
+        access::restricts_topics(context.catalog, vhost, user.account(), *exchange->text(), access::Permission::write))
+      return AdminError{fmt::format("write access to all topics in {} refused for user '{}'",
+                                    broker::describe_exchange(*exchange->text(), vhost_name), user.name()),
+                        kUnavailable,
+                        "not_authorised",
+                        {}};
+  }
+  return std::nullopt;
+}
+
 // ---- the operations ----
 
 // A policy must not be accepted if it might silently miss an existing queue or exchange.
@@ -87,6 +110,10 @@ RequestStep set_policy(const JsonMap& arguments, const AdminContext& context) {
   if (context.catalog.find_vhost(vhost) == nullptr) return AdminResult(no_such_vhost(vhost));
   Result<broker::PolicyDefinition, AdminError> policy = read_policy(kKind, arguments);
   if (!policy) return AdminResult(std::move(policy.error()));
+  if (std::optional<AdminError> refusal = check_topics(*policy, vhost, context))
+    return AdminResult(*std::move(refusal));
+  if (!broker::federation_key(*policy).empty() && context.catalog.feature_level() >= kPolicyAuthors.level)
+    policy->author = shovel::policy_author_for(*context.user->principal(), context.catalog);
   const auto undecided = std::make_shared<std::string>();
   const auto try_name = [undecided, pattern = std::make_shared<Regex>(std::move(*Regex::compile(policy->pattern)))](
                             const std::string& name) {

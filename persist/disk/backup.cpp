@@ -11,12 +11,14 @@
 #include <filesystem>
 #include <fstream>
 #include <functional>
+#include <sstream>
 #include <tuple>
 #include <utility>
 #include <vector>
 
 #include "persist/crc32c.hpp"
 #include "persist/disk/disk_folder.hpp"
+#include "persist/disk/guarded_open.hpp"
 #include "persist/disk/rabbitmq_data.hpp"
 
 namespace warren::persist {
@@ -80,7 +82,7 @@ IoResult check_room(const struct stat& source, int target, const fs::path& path,
 // Reads a file, and copies it unless `to` is empty.
 Result<FileSum, IoError> copy_summed(const fs::path& from, const fs::path& to, std::uint64_t valid_bytes,
                                      const std::atomic<bool>& is_cancelled, std::uint64_t free_limit_bytes = 0) {
-  const FileDescriptor source(::open(from.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
+  const FileDescriptor source = open_guarded(from, O_RDONLY | O_NOFOLLOW);
   struct stat about {};
   if (!source.is_open() || ::fstat(source.number(), &about) != 0) return path_error("open", from);
   if (!to.empty()) ::mkdir(to.parent_path().c_str(), 0700);
@@ -136,11 +138,12 @@ IoResult check_sizes(const fs::path& folder, const Manifest& manifest) {
 
 // Also checks that each file exists and has its size.
 Result<Manifest, IoError> read_manifest(const fs::path& folder) {
-  std::ifstream lines(folder / "manifest");
-  if (!lines) return not_intact(folder, path_error("open", "its manifest").message);
-  if (std::error_code error; fs::file_size(folder / "manifest", error) > kManifestBytesMax)
+  const std::optional<std::string> text = read_guarded(folder / "manifest", kManifestBytesMax + 1);
+  if (!text && errno != EPERM) return not_intact(folder, path_error("open", "its manifest").message);
+  if (!text || text->size() > kManifestBytesMax)
     return not_intact(folder, fmt::format("its manifest is not a regular file, or is larger than the limit of {} bytes",
                                           kManifestBytesMax));
+  std::istringstream lines(*text);
   std::string name;
   if (!std::getline(lines, name) || !name.starts_with(kHeadOfAnyFormat))
     return not_intact(folder, "its manifest has an unknown format");
@@ -173,9 +176,9 @@ Result<BackupDescription, IoError> read_files(const fs::path& folder, const Mani
     if (!sum) return sum.error();
     if (*sum != wanted) return not_intact(folder, fmt::format("the file {} does not match its checksum", name));
     if (name != kContentsName) continue;
-    description.contents.resize(wanted.bytes);
-    if (!std::ifstream(folder / name).read(description.contents.data(), static_cast<std::streamsize>(wanted.bytes)))
-      return path_error("read", folder / name);
+    std::optional<std::string> contents = read_guarded(folder / name, wanted.bytes);
+    if (!contents) return path_error("read", folder / name);
+    description.contents = *std::move(contents);
   }
   return description;
 }
@@ -314,9 +317,7 @@ IoResult remove_backup(const std::string& folder) {
 }
 
 bool is_backup(const std::string& folder) {
-  std::ifstream manifest(fs::path(folder) / "manifest");
-  std::string head;
-  return std::getline(manifest, head) && head.starts_with(kHeadOfAnyFormat);
+  return read_guarded(fs::path(folder) / "manifest", kHeadOfAnyFormat.size()) == kHeadOfAnyFormat;
 }
 
 std::vector<ListedBackup> list_backups(const std::string& directory) {

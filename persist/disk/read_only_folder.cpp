@@ -7,6 +7,7 @@
 #include <system_error>
 
 #include "persist/disk/disk_file.hpp"
+#include "persist/disk/guarded_open.hpp"
 
 namespace warren::persist {
 namespace {
@@ -17,7 +18,7 @@ IoError read_only_error() { return {IoErrorKind::failed, "this directory is read
 
 Result<std::unique_ptr<File>, IoError> ReadOnlyFolder::open(std::string_view name) {
   const std::string path = path_ + "/" + std::string(name);
-  FileDescriptor file(retry_on_eintr([&] { return ::open(path.c_str(), O_RDONLY | O_CLOEXEC); }));
+  FileDescriptor file = open_guarded(path, O_RDONLY);
   if (!file.is_open()) return errno_error("open", path, errno);
   return std::unique_ptr<File>(std::make_unique<DiskFile>(path, std::move(file)));
 }

@@ -74,6 +74,7 @@ AdminGateway::AdminGateway(NodeAdmin& admin, std::string node, LoginBackends& ba
       backends_(backends),
       cookies_(std::move(cookies)),
       logins_(admin.rules().logins, admin.catalog(), backends, context),
+      logouts_(admin, context),
       timer_(context) {
   admin_.set_run([this](const manage::OperationRequest& request, ResultHandler answer) {
     run_here(request, kRemoteToolAuthor, std::move(answer));
@@ -135,7 +136,7 @@ void AdminGateway::log_in_by_cookie(const HttpCaller& caller, manage::ApiRequest
                                     HttpLogins::LoginHandler done) {
   std::optional<LoginCookies::Content> cookie =
       cookies_.read(caller.cookie.reveal(), admin_.catalog(), read_clocks().wall_s);
-  if (!cookie) return done({HttpAuth::unknown});
+  if (!cookie || logouts_.contains(cookie->user, cookie->end_s)) return done({HttpAuth::unknown});
   request.login_end_s = cookie->end_s;
   if (!cookie->password) return done(logins_.admit_local_user(cookie->user, caller.origin));
   HttpCaller with_password = caller;
@@ -193,6 +194,8 @@ void AdminGateway::run_http(const HttpCaller&, const ApiRequestPtr& request, con
 void AdminGateway::run_authorized(const ApiRequestPtr& request, const HttpResultHandler& answer) {
   const manage::RequestUserPtr& user = request->user;
   request->now_s = read_clocks().wall_s;
+  if (request->route->ends_login && request->login_end_s != 0 && user->principal()->is_in_catalog())
+    logouts_.add(user->principal()->account(), request->login_end_s);
   const std::optional<manage::OperationRequest> command = manage::forwarded_command(*request, node_);
   if (!command) {
     manage::RequestStep step = manage::first_step(*request, context(user));

@@ -15,6 +15,7 @@
 #include "server/admin/change_log.hpp"
 #include "server/admin/control_socket.hpp"
 #include "server/admin/node_admin.hpp"
+#include "server/admin/pending_logouts.hpp"
 #include "server/http/http_site.hpp"
 
 namespace warren::server {
@@ -94,6 +95,7 @@ class AdminGateway {
   const manage::RequestUserPtr operator_ = std::make_shared<manage::RequestUser>(access::Principal::of_operator());
   const LoginCookies cookies_;
   HttpLogins logins_;
+  PendingLogouts logouts_;
   RequestId last_id_ = 0;
   bool has_had_changes_ = false;
   std::map<RequestId, PendingRequest> pending_;  // also in the order of their deadlines

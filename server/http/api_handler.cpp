@@ -120,6 +120,7 @@ std::optional<manage::HttpResponse> ApiHandler::check_header() {
     return logged(manage::bad_request("the Host header is not listed in management.allowed_hosts"),
                   "its Host header is not listed in management.allowed_hosts");
   caller_.origin.loopback = connection_.is_client_on_loopback() && is_own_host;
+  caller_.origin.is_forwarded = is_forwarded(request());
   std::string_view target = request().target();
   const std::string& prefix = site_->settings.path_prefix;
   if (!target.starts_with(prefix)) return manage::not_found();

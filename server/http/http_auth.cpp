@@ -97,7 +97,7 @@ struct HttpLogins::Running {
 // The mechanisms that AMQP clients may choose do not matter here.
 void HttpLogins::check(const HttpCaller& caller, Scope scope, Instant now, LoginHandler done) {
   access::Credentials credentials{caller.credentials.user, caller.credentials.password, caller.origin.address,
-                                  caller.origin.loopback};
+                                  caller.origin.loopback, caller.origin.is_forwarded};
   const std::optional<std::string> name = access::throttled_name(credentials, rules_);
   if (!caller.was_delayed && throttle_.delays(credentials.address, name, now)) return done({HttpAuth::delayed});
   if (throttle_.blocks(credentials.address, name, now)) {
@@ -114,7 +114,8 @@ void HttpLogins::check(const HttpCaller& caller, Scope scope, Instant now, Login
 
 HttpLogin HttpLogins::admit_local_user(const std::string& user, const HttpOrigin& origin) const {
   if (std::ranges::none_of(rules_.chain, &access::ChainEntry::is_internal)) return {HttpAuth::unknown};
-  if (!origin.loopback && rules_.is_loopback_only(user, access::ChainEntry())) return {HttpAuth::not_local};
+  if ((!origin.loopback || origin.is_forwarded) && rules_.is_loopback_only(user, access::ChainEntry()))
+    return {HttpAuth::not_local};
   return {HttpAuth::authenticated, access::Principal::of_local_user(user)};
 }
 

@@ -36,7 +36,8 @@ struct HttpLogin {
 
 struct HttpOrigin {
   std::string address;
-  bool loopback = false;  // the address is one, and the header Host names this machine
+  bool loopback = false;      // the address is one, and the header Host names this machine
+  bool is_forwarded = false;  // by a proxy
 };
 
 struct HttpCaller {

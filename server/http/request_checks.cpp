@@ -81,6 +81,17 @@ bool names_own_host(const RequestHeader& request, const HttpListenerSettings& se
   return !is_no_address;
 }
 
+bool is_forwarded(const RequestHeader& request) {
+  constexpr std::string_view kPrefix = "x-forwarded-";
+  constexpr std::string_view kNames[] = {
+      "forwarded", "via", "x-real-ip", "x-client-ip", "true-client-ip", "cf-connecting-ip", "x-envoy-external-address"};
+  return std::ranges::any_of(request, [&](const auto& field) {
+    const std::string_view name = field.name_string();
+    return iequals(name.substr(0, kPrefix.size()), kPrefix) ||
+           std::ranges::any_of(kNames, [name](std::string_view one) { return iequals(name, one); });
+  });
+}
+
 bool is_forged_by_other_site(const RequestHeader& request, const HttpListenerSettings& settings) {
   const http::verb method = request.method();
   if (method == http::verb::get || method == http::verb::head || method == http::verb::options) return false;

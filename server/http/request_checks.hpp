@@ -15,6 +15,9 @@ std::optional<std::string_view> find_ambiguity(const RequestHeader& request);
 // name without a dot or below "localhost", `node_host`, or one of the allowed hosts. Also if there is no such header.
 bool names_own_host(const RequestHeader& request, const HttpListenerSettings& settings, std::string_view node_host);
 
+// Whether the request has a header that proxies add. Its client may then be anywhere, whatever the socket's address.
+bool is_forwarded(const RequestHeader& request);
+
 // Whether the request may change something, and a browser sends it for a page of another origin that the settings do
 // not allow. A browser adds its stored login to the forms of any page, so the allowed origin "*" does not cover those.
 bool is_forged_by_other_site(const RequestHeader& request, const HttpListenerSettings& settings);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/text/json.hpp"
+#include "base/text/utf8.hpp"
 
 namespace warren::server {
 namespace {
@@ -14,28 +15,7 @@ namespace {
 constexpr std::size_t kHeadBytes = 1500;
 constexpr std::size_t kTailBytes = 300;
 
-constexpr unsigned char kFirstPrintable = 0x20;
-constexpr unsigned char kDelete = 0x7f;
 constexpr std::string_view kNoPid = "<0.0.0>";
-
-// U+0080 to U+009F in UTF-8: terminals read U+009B as the start of a control sequence.
-bool is_control_pair(std::string_view text) {
-  constexpr char kLead = '\xc2';
-  constexpr unsigned char kLast = 0x9f;
-  return text.size() > 1 && text[0] == kLead && static_cast<unsigned char>(text[1]) <= kLast;
-}
-
-void append_escaped(std::string& out, std::string_view text) {
-  bool in_pair = false;
-  for (; !text.empty(); text.remove_prefix(1)) {
-    const auto byte = static_cast<unsigned char>(text.front());
-    const bool second = std::exchange(in_pair, is_control_pair(text));
-    if (byte < kFirstPrintable || byte == kDelete || in_pair || second)
-      out += fmt::format("\\x{:02x}", byte);
-    else
-      out += text.front();
-  }
-}
 
 std::string time_text(LogTime time) {
   using namespace std::chrono;
@@ -49,15 +29,9 @@ std::string_view pid_of(const LogLine& line) { return line.pid.empty() ? kNoPid 
 }  // namespace
 
 std::string printable(std::string_view text) {
-  std::string out;
-  if (text.size() <= kHeadBytes + kTailBytes) {
-    append_escaped(out, text);
-    return out;
-  }
-  append_escaped(out, text.substr(0, kHeadBytes));
-  out += fmt::format(" ... ({} bytes omitted) ... ", text.size() - kHeadBytes - kTailBytes);
-  append_escaped(out, text.substr(text.size() - kTailBytes));
-  return out;
+  if (text.size() <= kHeadBytes + kTailBytes) return printable_text(text);
+  return fmt::format("{} ... ({} bytes omitted) ... {}", printable_text(text.substr(0, kHeadBytes)),
+                     text.size() - kHeadBytes - kTailBytes, printable_text(text.substr(text.size() - kTailBytes)));
 }
 
 std::string text_line(const LogLine& line, LogTime time) {

@@ -81,11 +81,13 @@ void PeerAcceptor::accept() {
 }
 
 void PeerAcceptor::start_handshake(tcp::socket socket) {
-  if (pending_peers_.size() >= kPendingPeersMax) drop(PendingPeerRef(pending_peers_.front()));
+  if (pending_peers_.size() >= kPendingPeersMax) drop(pending_peers_.at(crowd_.first_to_evict()));
   const auto peer = std::make_shared<PendingPeer>(
-      PendingPeer{std::make_shared<FrameSocket>(ByteStream(std::move(socket), self_.tls().get(), TlsSide::accepting)),
+      PendingPeer{++last_number_,
+                  std::make_shared<FrameSocket>(ByteStream(std::move(socket), self_.tls().get(), TlsSide::accepting)),
                   manage::PeerHandshake(self_), asio::steady_timer(context_)});
-  pending_peers_.push_back(peer);
+  pending_peers_.emplace(peer->number, peer);
+  crowd_.add(peer->number, peer->socket->peer_host());
   start_deadline(peer, kHandshakeTimeout);
   peer->socket->start({
       [this, peer](std::string_view bytes) {
@@ -114,16 +116,16 @@ void PeerAcceptor::start_deadline(const PendingPeerRef& peer, std::chrono::secon
 }
 
 void PeerAcceptor::on_handshake_step(const PendingPeerRef& peer, const manage::PeerHandshake::Step& step) {
-  if (!step.send.empty()) peer->socket->send(step.send);
+  if (!peer->socket->carry_out(step, TlsSide::accepting)) return refuse(peer, "cannot begin to encrypt");
   if (step.error) {
     const std::string& name = peer->handshake.peer();
-    if (!name.empty() || step.error->kind == cluster::PeerError::Kind::tls_required)
+    if (!step.is_error_of_peer && (!name.empty() || step.error->kind == cluster::PeerError::Kind::tls_required))
       handler_.on_refused(name, *step.error);
     return refuse(peer, step.error->text);
   }
   if (!step.done) return;
   peer->deadline.cancel();
-  pending_peers_.remove(peer);
+  forget(*peer);
   peer->socket->set_proven_secret(peer->handshake.secret());
   handler_.on_accepted(std::exchange(peer->socket, nullptr), peer->handshake.connector_hello());
 }
@@ -140,7 +142,12 @@ void PeerAcceptor::refuse(const PendingPeerRef& peer, const std::string& why) {
 void PeerAcceptor::drop(PendingPeerRef peer) {
   peer->deadline.cancel();
   peer->socket->close();
-  pending_peers_.remove(peer);
+  forget(*peer);
+}
+
+void PeerAcceptor::forget(const PendingPeer& peer) {
+  crowd_.remove(peer.number);
+  pending_peers_.erase(peer.number);
 }
 
 void PeerAcceptor::log_refusal(const std::string& line) {
@@ -159,11 +166,12 @@ void PeerAcceptor::close() {
   error_code ignored;
   acceptor_.close(ignored);
   retry_timer_->cancel();
-  for (const PendingPeerRef& peer : pending_peers_) {
+  for (const auto& [number, peer] : pending_peers_) {
     peer->deadline.cancel();
     peer->socket->close();
   }
   pending_peers_.clear();
+  crowd_ = {};
 }
 
 }  // namespace warren::server

@@ -7,10 +7,11 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
-#include <list>
+#include <map>
 #include <memory>
 #include <string>
 
+#include "base/crowd.hpp"
 #include "base/log_line.hpp"
 #include "server/peers/frame_socket.hpp"
 #include "server/peers/peer_identity.hpp"
@@ -18,7 +19,7 @@
 namespace warren::server {
 
 // Admits peers that prove the cluster secret. A connection costs a few KiB for a few seconds until then. The number of
-// such connections is bounded: a new one replaces the oldest.
+// such connections is bounded: a new one replaces the oldest one of the busiest address.
 class PeerAcceptor {
  public:
   struct AcceptHandler {
@@ -36,6 +37,7 @@ class PeerAcceptor {
 
  private:
   struct PendingPeer {
+    std::uint64_t number;
     std::shared_ptr<FrameSocket> socket;
     manage::PeerHandshake handshake;
     boost::asio::steady_timer deadline;
@@ -50,6 +52,7 @@ class PeerAcceptor {
   void start_deadline(const PendingPeerRef& peer, std::chrono::seconds time);
   void refuse(const PendingPeerRef& peer, const std::string& why);
   void drop(PendingPeerRef peer);
+  void forget(const PendingPeer& peer);
   void log_refusal(const std::string& line);
 
   boost::asio::io_context& context_;
@@ -57,7 +60,9 @@ class PeerAcceptor {
   AcceptHandler handler_;
   boost::asio::ip::tcp::acceptor acceptor_;
   std::shared_ptr<boost::asio::steady_timer> retry_timer_;
-  std::list<PendingPeerRef> pending_peers_;
+  std::map<std::uint64_t, PendingPeerRef> pending_peers_;  // by number
+  Crowd crowd_;
+  std::uint64_t last_number_ = 0;
   std::chrono::steady_clock::time_point last_logged_at_{};
   std::uint64_t unlogged_refusals_ = 0;  // refusals not logged yet
 };

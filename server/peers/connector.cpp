@@ -80,7 +80,7 @@ void Connector::start_handshake() {
 
 void Connector::on_handshake_step(const manage::PeerHandshake::Step& step) {
   if (finished_) return;
-  if (!step.send.empty()) frame_socket_->send(step.send);
+  if (!frame_socket_->carry_out(step, TlsSide::connecting)) return finish(nullptr, {"cannot begin to encrypt"});
   is_refused_ = step.error.has_value();
   if (is_refused_) return finish(nullptr, *step.error);
   if (!step.done) return;

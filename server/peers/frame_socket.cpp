@@ -6,8 +6,9 @@
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/post.hpp>
 #include <chrono>
-#include <ctime>
 #include <utility>
+
+#include "server/clocks.hpp"
 
 namespace warren::server {
 
@@ -33,12 +34,6 @@ std::string address_of(const ByteStream& stream) {
   error_code error;
   const ByteStream::Endpoint peer = stream.peer(error);
   return error ? "an unknown address" : fmt::format("{}:{}", peer.address().to_string(), peer.port());
-}
-
-std::chrono::nanoseconds thread_cpu_time() {
-  ::timespec time{};
-  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
-  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
 }
 
 FrameBytes shared_bytes(std::string_view bytes) {
@@ -218,6 +213,19 @@ void FrameSocket::send_now(FrameBytes bytes) {
   error_code error;
   while (!error && !output_.empty()) write_some(error);
   if (!output_.empty()) flush_soon();
+}
+
+bool FrameSocket::carry_out(const manage::PeerHandshake::Step& step, TlsSide side) {
+  if (step.tls_key.empty()) {
+    send(step.send);
+    return true;
+  }
+  if (!step.send.empty()) send_now(shared_bytes(step.send));
+  // Bytes that have arrived in plain text must not pass for encrypted ones.
+  if (consumed_ != input_.size() || !output_.empty() || stream_.tls() != nullptr) return false;
+  stream_.start_tls(step.tls_key, side);
+  send(step.send_encrypted);
+  return true;
 }
 
 void FrameSocket::on_error(const error_code& error) {

@@ -15,7 +15,7 @@
 #include "base/bytes.hpp"
 #include "broker/session/output.hpp"
 #include "cluster/peer_protocol.hpp"
-#include "manage/secret/secret.hpp"
+#include "manage/secret/handshake.hpp"
 #include "server/transport/byte_stream.hpp"
 
 namespace warren::server {
@@ -52,6 +52,9 @@ class FrameSocket : public std::enable_shared_from_this<FrameSocket> {
   // Writes at once as much as the socket takes. Calls no handler, and leaves errors to the next write. For
   // DiskCalls::run_meanwhile().
   void send_now(FrameBytes bytes);
+  // Sends what a step of the handshake has to send, and begins TLS if the step says so. Returns false if that is
+  // impossible, as when the peer has sent more than the handshake allows.
+  [[nodiscard]] bool carry_out(const manage::PeerHandshake::Step& step, TlsSide side);
   std::size_t unsent_bytes() const { return unsent_bytes_; }
   // Returns whether any byte has arrived since the last call.
   bool take_has_received() { return std::exchange(has_received_, false); }

@@ -3,6 +3,7 @@
 #include <boost/asio/post.hpp>
 #include <utility>
 
+#include "base/features.hpp"
 #include "server/admin/node_admin.hpp"
 #include "server/clocks.hpp"
 #include "server/log.hpp"
@@ -25,8 +26,19 @@ PeerDriver::PeerDriver(const cluster::NodeIdentity& identity, PeerSettings setti
       threads_(threads),
       disk_(disk),
       heartbeat_(settings.heartbeat),
-      peers_(contexts_of(threads), std::move(settings), events()) {
+      peers_(contexts_of(threads), with_encryption_rule(std::move(settings)), events()) {
+  follow_feature_level();
   peers_.set_self(identity.self, identity.generation);
+}
+
+PeerSettings PeerDriver::with_encryption_rule(PeerSettings settings) {
+  settings.identity.accepts_old_peers = [this] { return accepts_old_peers_.load(); };
+  return settings;
+}
+
+void PeerDriver::follow_feature_level() {
+  if (accepts_old_peers_ && threads_.front()->shard().catalog().feature_level() >= kEncryptedPeers.level)
+    accepts_old_peers_ = false;
 }
 
 PeerEvents PeerDriver::events() {
@@ -85,6 +97,7 @@ void PeerDriver::start_heartbeat_thread() {
 }
 
 void PeerDriver::apply_controller_effects(shard::ShardEffects& effects) {
+  follow_feature_level();
   if (effects.peers) {
     std::vector<PeerAddress> peers;
     for (const broker::NodeDefinition& peer : *effects.peers)

@@ -1,6 +1,7 @@
 // Sends the shards' messages to peers, and passes received ones to the shards.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <string>
@@ -42,6 +43,8 @@ class PeerDriver {
  private:
   void apply_controller_effects(shard::ShardEffects& effects);
   PeerEvents events();
+  PeerSettings with_encryption_rule(PeerSettings settings);
+  void follow_feature_level();
   void start_heartbeat_thread();
 
   const cluster::NodeIdentity identity_;
@@ -53,6 +56,7 @@ class PeerDriver {
   std::function<bool()> catalog_watcher_;
   std::uint64_t watched_revision_ = 0;
   const std::chrono::milliseconds heartbeat_;
+  std::atomic<bool> accepts_old_peers_ = true;
   PeerNetwork peers_;
   std::unique_ptr<HeartbeatThread> heartbeat_thread_;  // set once there are peers
 };

@@ -182,14 +182,17 @@ void PeerNetwork::on_accepted(std::shared_ptr<FrameSocket> socket, const cluster
 
 // The name is not authenticated, so it says nothing about a peer that is connected.
 void PeerNetwork::on_refused(const std::string& name, const cluster::PeerError& why) {
-  if (name.empty()) return nameless_refusal_.set(why);
-  if (RemoteNode* peer = find_peer(name); peer != nullptr && !peer->is_connected()) peer->refusal().set(why);
+  const cluster::PeerError marked{why.text + std::string(cluster::kUnverified)};
+  if (name.empty()) return nameless_refusal_.set(marked);
+  if (RemoteNode* peer = find_peer(name); peer != nullptr && !peer->is_connected())
+    peer->unverified_refusal().set(marked);
 }
 
 std::optional<cluster::PeerError> PeerNetwork::refusal(const std::string& name) {
   RemoteNode* peer = find_peer(name);
   if (peer == nullptr || peer->is_connected()) return {};
-  const std::optional<cluster::PeerError> reason = peer->refusal().reason();
+  std::optional<cluster::PeerError> reason = peer->refusal().reason();
+  if (!reason) reason = peer->unverified_refusal().reason();
   const bool connects_to_this_node = name < context_.identity.name;
   return !reason && connects_to_this_node ? nameless_refusal_.reason() : reason;
 }

@@ -31,6 +31,8 @@ class RemoteNode {
   // Whether this new connection cannot come from the connected process, which is alive on another host.
   bool is_from_second_process(const FrameSocket& socket) const;
   Refusal& refusal() { return connection_->refusal(); }
+  // Why this node has refused somebody who claimed the peer's name. Only for operators.
+  Refusal& unverified_refusal() { return unverified_refusal_; }
   // Also finds out whether the port refuses connections, which shows that no process of the node is running.
   void start();
   // Changes the address of the same node.
@@ -70,6 +72,7 @@ class RemoteNode {
   std::optional<bool> is_version_supported_;                // of that process; none until its first heartbeat
   std::shared_ptr<EndProbe> probe_;
   bool is_closed_ = false;
+  Refusal unverified_refusal_;
 };
 
 }  // namespace warren::server

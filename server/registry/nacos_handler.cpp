@@ -124,7 +124,7 @@ void NacosHandler::log_in(bool was_delayed) {
   }
   login_ = std::make_shared<const bool>(true);
   HttpCaller caller{{std::string(form_.text("username")), Secret(std::string(form_.text("password")))},
-                    {connection_.client_address(), is_loopback},
+                    {connection_.client_address(), is_loopback, is_forwarded(connection_.request())},
                     was_delayed,
                     login_};
   const std::weak_ptr<NacosHandler> weak = std::static_pointer_cast<NacosHandler>(shared_from_this());

@@ -39,7 +39,8 @@ RegistryServer::RegistryServer(const RegistryListenerSettings& settings, std::st
     : connections_max_(settings.connections_max),
       submit_(std::move(submit)),
       shared_{settings.http, std::move(node_host), std::move(check_login), std::move(run_admin_task)},
-      descriptors_(raise_descriptor_limit()) {
+      descriptors_(raise_descriptor_limit()),
+      strangers_max_(std::min(kStrangersMax, strangers_max())) {
   shared_.submit = [this](registry::Input input) { this->submit(std::move(input)); };
   shared_.on_closed = [this](registry::ClientGone gone) { on_closed(gone); };
   shared_.on_output_held = [this](std::ptrdiff_t bytes) { on_output_held(bytes); };
@@ -134,9 +135,11 @@ void RegistryServer::accept(Listener& listener) {
 
 void RegistryServer::add_client(const Listener& listener, tcp::socket socket) {
   const bool has_descriptor = descriptors_.admits(socket.native_handle());
-  while (!strangers_.empty() && (strangers_.size() >= kStrangersMax || clients_.size() >= connections_max_))
-    if (RegistryClient* oldest = find(strangers_.extract(strangers_.begin()).value()); !oldest->has_login())
-      oldest->close();
+  while (!strangers_.empty() && (strangers_.size() >= strangers_max_ || clients_.size() >= connections_max_)) {
+    const registry::ClientId evicted = strangers_.first_to_evict();
+    strangers_.remove(evicted);
+    if (RegistryClient* stranger = find(evicted); !stranger->has_login()) stranger->close();
+  }
   if (!has_descriptor || clients_.size() >= connections_max_)
     return log({fmt::format("registry: refused a connection: {}",
                             has_descriptor ? "the limit registry.connections_max has been reached"
@@ -148,12 +151,12 @@ void RegistryServer::add_client(const Listener& listener, tcp::socket socket) {
   std::string address = stream.peer(error).address().to_string();
   if (error) return;
   const registry::ClientId id = ++last_client_;
+  strangers_.add(id, address);
   std::shared_ptr<RegistryClient>& client = clients_[id];
   if (listener.is_grpc)
     client = std::make_shared<GrpcConnection>(id, std::move(stream), std::move(address), shared_);
   else
     client = std::make_shared<NacosHandler>(id, std::move(stream), shared_);
-  strangers_.insert(id);
   connection_count_ = clients_.size();
   client->start();
 }
@@ -163,7 +166,7 @@ void RegistryServer::on_closed(registry::ClientGone gone) {
   // The client is in the middle of a call.
   asio::post(context_, [closed = clients_.at(id)] {});
   clients_.erase(id);
-  strangers_.erase(id);
+  strangers_.remove(id);
   connection_count_ = clients_.size();
   submit(gone);
 }

@@ -15,6 +15,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "base/crowd.hpp"
 #include "cluster/controller/status/node_status.hpp"
 #include "manage/protocol/status.hpp"
 #include "server/descriptor_limit.hpp"
@@ -89,7 +90,8 @@ class RegistryServer {
   std::list<Listener> listeners_;
   DescriptorLimit descriptors_;
   std::unordered_map<registry::ClientId, std::shared_ptr<RegistryClient>> clients_;
-  std::set<registry::ClientId> strangers_;  // clients that had not logged in when they were last looked at
+  const std::size_t strangers_max_;
+  Crowd strangers_;  // clients that had not logged in when they were last looked at
   std::atomic<std::size_t> connection_count_ = 0;
   registry::ClientId last_client_ = 0;
   std::vector<registry::Input> inputs_;       // of this turn of the thread

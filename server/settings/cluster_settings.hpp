@@ -14,7 +14,7 @@
 
 namespace warren::server {
 
-// PEM files for TLS between nodes. If none is set, the connections are not encrypted.
+// PEM files for TLS between nodes. If none is set, the key comes from the cluster secret.
 struct TlsFiles {
   std::string authorities;
   std::string certificate;
@@ -57,7 +57,8 @@ struct ClusterSettings {
   std::string partition_alias;  // the name of another mode of RabbitMQ that was read as `auto`; empty: none
   std::string zone;             // empty: none
   cluster::PlacementSettings placement;
-  TlsFiles tls;  // between nodes
+  TlsFiles tls;              // between nodes
+  bool is_encrypted = true;  // without certificates
 
   // How long clients wait for a queue that cannot serve yet.
   std::int64_t wait_limit_ms() const { return publish_timeout_ms != 0 ? publish_timeout_ms : ended_after_s * 1000; }

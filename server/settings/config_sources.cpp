@@ -58,6 +58,7 @@ Result<Done, std::string> read_variables(const std::string& path, Environment& e
 }
 
 void check_plugin(std::string_view plugin, std::string_view place, Settings& settings) {
+  settings.metrics.has_plugin |= plugin == "rabbitmq_prometheus";
   if (std::ranges::find(manage::kBuiltInPlugins, plugin) == std::end(manage::kBuiltInPlugins))
     settings.notices.push_back(fmt::format("{}: {} has no effect: Warren does not support this plugin", place, plugin));
 }

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <span>
 #include <utility>
 #include <vector>
@@ -114,6 +115,27 @@ std::string apply_first_user(Environment& environment, Settings& settings) {
   return {};
 }
 
+// Whether the operator has chosen a password other than guest, whether or not the node uses it.
+bool has_password_variable(Environment& environment) {
+  const auto text_of = [&environment](const std::string& name) {
+    const char* value = environment.source().environment(name.c_str());
+    return std::string_view(value == nullptr ? "" : value);
+  };
+  const auto is_set = [&text_of](std::string_view name) {
+    const std::string_view password = text_of(fmt::format("RABBITMQ_{}", name));
+    return (!password.empty() && password != "guest") || !text_of(fmt::format("RABBITMQ_{}_FILE", name)).empty();
+  };
+  return std::ranges::any_of(kPasswordVariables, is_set) || std::ranges::any_of(kBitnamiPasswordVariables, is_set);
+}
+
+// The image lets guest log in from other hosts, as RabbitMQ's does. But a published port must not be open to everybody.
+void limit_guest_reach(Environment& environment, Settings& settings) {
+  if (!runs_in_image(settings)) return;
+  const bool has_password = has_password_variable(environment) || !has_usual_password(settings.first_user);
+  settings.session.logins.guest_reach =
+      has_password ? access::GuestReach::loopback : access::GuestReach::private_networks;
+}
+
 std::string apply_cookie(Environment& environment, ClusterSettings& cluster) {
   Result<Secret, std::string> cookie = first_of(manage::kCookieVariables, environment);
   if (!cookie) return cookie.error();
@@ -142,6 +164,7 @@ std::string check_tls_variables(std::string_view prefix, std::string_view instea
 
 std::string apply_credentials(Environment& environment, Settings& settings) {
   if (std::string error = apply_first_user(environment, settings); !error.empty()) return error;
+  limit_guest_reach(environment, settings);
   return apply_cookie(environment, settings.cluster);
 }
 

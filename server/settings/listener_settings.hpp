@@ -71,6 +71,7 @@ struct MetricsSettings {
   std::string path = "/metrics";
   bool per_object = false;   // that path has a series for each object
   bool needs_login = false;  // of a user with the tag `monitoring`
+  bool has_plugin = false;   // rabbitmq_prometheus is among the enabled plugins
 };
 
 }  // namespace warren::server

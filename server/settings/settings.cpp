@@ -62,6 +62,16 @@ void complete_http_listeners(HttpListenerSettings& http, std::uint16_t amqp_port
   if (http.enabled && http.listeners.empty() && amqp_port == kAmqpPort) http.listeners = {{.port = default_port}};
 }
 
+// The metrics contain the names of vhosts and queues, so other hosts get them only if the operator has asked for that.
+// RabbitMQ's image enables the plugin.
+void complete_metrics_listeners(Settings& settings) {
+  const bool is_requested = !settings.prometheus.listeners.empty() || settings.metrics.needs_login ||
+                            settings.metrics.has_plugin || runs_in_image(settings);
+  complete_http_listeners(settings.prometheus, settings.amqp_port, kPrometheusPort);
+  if (is_requested) return;
+  for (ListenerSettings& listener : settings.prometheus.listeners) listener.address = "127.0.0.1";
+}
+
 // Section: the settings of AMQP's or HTTP's listeners. `name` begins its TLS settings; `listener` enables TLS.
 template <class Section>
 void report_unused_tls(const Section& section, std::string_view name, std::string_view listener,
@@ -130,7 +140,7 @@ std::string complete(Settings& settings) {
   if (!complete_amqp_listeners(settings))
     return "AMQP clients cannot connect: listeners.tcp = none requires listeners.ssl";
   complete_http_listeners(settings.management, settings.amqp_port, kManagementPort);
-  complete_http_listeners(settings.prometheus, settings.amqp_port, kPrometheusPort);
+  complete_metrics_listeners(settings);
   if (std::erase_if(settings.registry_listeners.http.listeners,
                     [](const ListenerSettings& one) { return one.port == 0; }))
     settings.notices.emplace_back(
@@ -236,6 +246,11 @@ std::string settings_help() {
       if (group.documented && row.use == SettingRow::Use::applied && !row.description.empty())
         text += fmt::format("\n  {}{} = <{}>\n      {}\n", group.prefix, row.name, row.kind, row.description);
   return text;
+}
+
+bool runs_in_image(const Settings& settings) {
+  using Kind = manage::Platform::Kind;
+  return settings.admin_rules.platform.kind == Kind::container || settings.admin_rules.platform.kind == Kind::pod;
 }
 
 }  // namespace warren::server

@@ -94,4 +94,7 @@ std::string usage();
 // The text for --help-settings and the manual page: all options and all settings.
 std::string settings_help();
 
+// Whether the node runs in Warren's container image. Requires: the environment has been applied.
+bool runs_in_image(const Settings& settings);
+
 }  // namespace warren::server

@@ -112,6 +112,10 @@ class ByteStream {
   bool is_ready() const { return !tls_ || tls_->is_ready(); }
   // The TLS session, or null. It has the reason if TLS has failed.
   const TlsSession* tls() const { return tls_.get(); }
+  // What follows is encrypted with this pre-shared key. Requires: plain text.
+  void start_tls(const Secret& key, TlsSide side) {
+    tls_ = std::make_unique<TlsSession>(key, side, socket_.native_handle());
+  }
   // After TLS has failed: what follows is in plain text.
   void drop_tls() { tls_.reset(); }
 

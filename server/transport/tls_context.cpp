@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "base/check.hpp"
+#include "manage/secret/psk.hpp"
 
 namespace warren::server {
 namespace {
@@ -29,11 +30,9 @@ int give_password(char* to, int bytes_max, int, void* password) {
   return static_cast<int>(text->size());
 }
 
-std::shared_ptr<SSL_CTX> make_context() {
-  std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_method()), SSL_CTX_free);
-  WARREN_CHECK(context != nullptr, "OpenSSL supports TLS");
-  SSL_CTX* const raw = context.get();
-  SSL_CTX_set_min_proto_version(raw, TLS1_2_VERSION);
+// Takes the context, and prepares it for sockets that do not block.
+std::shared_ptr<SSL_CTX> adopt_context(SSL_CTX* raw) {
+  std::shared_ptr<SSL_CTX> context(raw, SSL_CTX_free);
   SSL_CTX_set_options(raw, SSL_OP_NO_COMPRESSION | SSL_OP_NO_RENEGOTIATION | SSL_OP_IGNORE_UNEXPECTED_EOF);
   SSL_CTX_set_session_cache_mode(raw, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_mode(raw, SSL_MODE_AUTO_RETRY | SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE |
@@ -41,6 +40,13 @@ std::shared_ptr<SSL_CTX> make_context() {
   SSL_CTX_set_max_cert_list(raw, kChainBytesMax);
   SSL_CTX_set_default_passwd_cb(raw, give_password);
   return context;
+}
+
+std::shared_ptr<SSL_CTX> make_context() {
+  SSL_CTX* const raw = SSL_CTX_new(TLS_method());
+  WARREN_CHECK(raw != nullptr, "OpenSSL supports TLS");
+  SSL_CTX_set_min_proto_version(raw, TLS1_2_VERSION);
+  return adopt_context(raw);
 }
 
 // Loads the files of one section of the settings. Each function returns an error text; empty: no error.
@@ -147,6 +153,11 @@ std::string take_tls_reason() {
   if (ERR_SYSTEM_ERROR(code)) return std::generic_category().message(ERR_GET_REASON(code));
   const char* reason = ERR_reason_error_string(code);
   return reason != nullptr ? reason : "no reason was given";
+}
+
+const TlsContext& TlsContext::for_psk() {
+  static const TlsContext kContext(adopt_context(manage::new_psk_context()));
+  return kContext;
 }
 
 TlsContext::ReadResult TlsContext::read(const TlsFiles& files) {

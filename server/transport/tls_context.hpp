@@ -28,6 +28,9 @@ class TlsContext {
   // For a connection to another broker, or to a backend for logins. `section`: where the options come from.
   static ReadResult read(const shovel::TlsOptions& options, const std::string& section);
 
+  // For connections between nodes that have a pre-shared key. Thread-safe.
+  static const TlsContext& for_psk();
+
   explicit TlsContext(std::shared_ptr<SSL_CTX> context) : context_(std::move(context)) {}
   SSL_CTX* get() const { return context_.get(); }
 

@@ -9,10 +9,12 @@
 #include <algorithm>
 #include <array>
 #include <boost/asio/error.hpp>
+#include <boost/beast/core/buffers_suffix.hpp>
 #include <cerrno>
 #include <cstring>
 
 #include "base/check.hpp"
+#include "manage/secret/psk.hpp"
 
 namespace warren::server {
 
@@ -22,6 +24,8 @@ namespace {
 
 // An idle connection has no buffer.
 constexpr std::size_t kReadAheadBytes = 64 << 10;
+// One write encrypts about this much, and then lets other connections have their turn.
+constexpr std::size_t kWrittenBytesMax = 1 << 20;
 
 SSL* new_session(const TlsContext& context) {
   SSL* const tls = SSL_new(context.get());
@@ -55,6 +59,10 @@ TlsSession::TlsSession(const TlsContext& context, TlsSide side, int socket) : tl
     SSL_set_connect_state(tls_.get());
 }
 
+TlsSession::TlsSession(const Secret& key, TlsSide side, int socket) : TlsSession(TlsContext::for_psk(), side, socket) {
+  manage::set_psk(tls_.get(), key);
+}
+
 bool TlsSession::expect_server(const std::string& name) {
   // An address is not sent as a server name (RFC 6066, 3).
   if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(tls_.get()), name.c_str()) == 1) return true;
@@ -74,9 +82,11 @@ void TlsSession::shake_hands(Error& error) {
 std::size_t TlsSession::read(asio::mutable_buffer to, Error& error) {
   std::size_t total = 0;
   // One system call for several records. Not during the handshake, where write() reads too, and would take input for
-  // whose arrival the reader still waits.
-  SSL_set_read_ahead(tls_.get(), is_ready() ? 1 : 0);
-  if (is_ready()) SSL_set_default_read_buffer_len(tls_.get(), kReadAheadBytes);
+  // whose arrival the reader still waits. Nor while the reader wants little, as it does before a login.
+  if (is_ready() && to.size() >= SSL3_RT_MAX_PLAIN_LENGTH) {
+    SSL_set_read_ahead(tls_.get(), 1);
+    SSL_set_default_read_buffer_len(tls_.get(), kReadAheadBytes);
+  }
   error = error_;
   while (!error && total < to.size()) {
     ERR_clear_error();
@@ -92,15 +102,26 @@ std::size_t TlsSession::read(asio::mutable_buffer to, Error& error) {
 }
 
 std::size_t TlsSession::write(std::span<const asio::const_buffer> buffers, Error& error) {
-  std::array<char, SSL3_RT_MAX_PLAIN_LENGTH> record;
+  constexpr std::size_t kRecordBytes = SSL3_RT_MAX_PLAIN_LENGTH;
+  std::array<char, kRecordBytes> gathered;
   error = error_;
-  if (buffers.empty() || buffers.front().size() < 2 * record.size())
-    return write_record({record.data(), asio::buffer_copy(asio::buffer(record), buffers)}, error);
+  const std::size_t wanted = std::min(asio::buffer_size(buffers), kWrittenBytesMax);
+  if (wanted <= kRecordBytes)
+    return write_record({gathered.data(), asio::buffer_copy(asio::buffer(gathered), buffers)}, error);
   // Without the cork, each record would be a packet of its own and wake the receiver.
   set_cork(tls_.get(), 1);
+  boost::beast::buffers_suffix rest(buffers);
   std::size_t total = 0;
-  while (!error && total < buffers.front().size())
-    total += write_record(asio::buffer(buffers.front() + total, record.size()), error);
+  while (!error && total < wanted) {
+    const asio::const_buffer first = *rest.begin();
+    const std::size_t bytes =
+        write_record(first.size() >= kRecordBytes
+                         ? asio::buffer(first, kRecordBytes)
+                         : asio::const_buffer(gathered.data(), asio::buffer_copy(asio::buffer(gathered), rest)),
+                     error);
+    rest.consume(bytes);
+    total += bytes;
+  }
   set_cork(tls_.get(), 0);
   // The next call reports the error.
   if (total > 0) error.clear();

@@ -28,6 +28,8 @@ class TlsSession {
 
   // Requires: the socket does not block, and outlives the session. The process ignores SIGPIPE.
   TlsSession(const TlsContext& context, TlsSide side, int socket);
+  // With a pre-shared key in place of certificates.
+  TlsSession(const Secret& key, TlsSide side, int socket);
 
   // Before the handshake: the certificate must have this name or address. Returns false if it is invalid.
   bool expect_server(const std::string& name);
@@ -35,7 +37,7 @@ class TlsSession {
   void shake_hands(Error& error);
   // Like a socket, these set would_block, eof or the socket's error; and protocol_error after a failure of TLS.
   std::size_t read(boost::asio::mutable_buffer to, Error& error);
-  // Sends the first buffer if it is long, or else one TLS record. After would_block, the next call must begin with the
+  // Sends full TLS records, as many as the socket takes at once. After would_block, the next call must begin with the
   // same bytes.
   std::size_t write(std::span<const boost::asio::const_buffer> buffers, Error& error);
 

@@ -85,16 +85,16 @@ void Forwarder::deliver_session_messages() {
   for (broker::SessionMessage& message : std::exchange(pending_.session_messages, {})) {
     const ShardAddress to{message.to.node, message.to.shard};
     const bool local = to.node == settings_.identity.self;
-    if (local && to.shard >= settings_.shards) continue;  // an address that a client made up
-    if (local ? to.shard != settings_.shard : catalog_.node_available(to.node)) {
+    const bool is_made_up = local && to.shard >= settings_.shards;  // a client may name any shard
+    if (!is_made_up && (local ? to.shard != settings_.shard : catalog_.node_available(to.node))) {
       forward(to, std::move(message));
       continue;
     }
-    if (auto* result = std::get_if<broker::DeletionResult>(&message.content)) {
+    if (auto* result = std::get_if<broker::DeletionResult>(&message.content); result != nullptr && !is_made_up) {
       pending_.deletion_results.push_back(std::move(*result));
       continue;
     }
-    if (local && sessions_.deliver(message.to.id, message)) continue;
+    if (local && !is_made_up && sessions_.deliver(message.to.id, message)) continue;
     if (const auto* check = std::get_if<broker::ReplyConsumerCheck>(&message.content))
       pending_.session_messages.push_back(
           {check->requester, broker::ReplyConsumerStatus{check->requesting_channel, false}});

@@ -70,6 +70,7 @@ SessionHost::Session& SessionHost::add(Session&& session) {
 std::unique_ptr<SessionHost::SessionEntry> SessionHost::take(SessionId id) {
   cached_id_ = {};
   std::unique_ptr<SessionEntry> entry = sessions_.take(id);
+  forget_stranger(id, *entry);
   if (entry->incomplete_bytes != 0) incomplete_.set_bytes(id, {}, 0);
   entry->session.hold_bodies(false);
   entry->session.uncount(connections_);
@@ -92,9 +93,27 @@ void SessionHost::make_busy(SessionId id, SessionEntry& entry) {
 
 void SessionHost::on(ClientConnected& input) {
   const SessionRef ref{input.session, settings_.identity.self, settings_.shard};
+  if (strangers_.size() >= settings_.strangers_max) evict_stranger();
   Session& session = add(Session(ref, std::move(input.peer), settings_.session, now_));
-  if (!session.session_state().client.internal) ++context_.counts.churn().connection_created;
+  const broker::session::ClientAddress& client = session.session_state().client;
+  if (!client.internal) ++context_.counts.churn().connection_created;
+  if (client.user == nullptr) {
+    strangers_.add(input.session.value, client.address);
+    find(input.session)->is_stranger = true;
+  }
   if (refuses_clients_) session.force_close("", context_);
+}
+
+void SessionHost::evict_stranger() {
+  const SessionId id(strangers_.first_to_evict());
+  SessionEntry& entry = *find(id);
+  forget_stranger(id, entry);
+  touch(id, entry);
+  entry.session.abort();
+}
+
+void SessionHost::forget_stranger(SessionId id, SessionEntry& entry) {
+  if (std::exchange(entry.is_stranger, false)) strangers_.remove(id.value);
 }
 
 void SessionHost::on(SessionMoved& input) {
@@ -201,12 +220,17 @@ void SessionHost::set_sender(SessionId id) {
 
 void SessionHost::execute(const CloseSessions& action) { close_all(action.reason); }
 
-void SessionHost::execute(const ReviewSessions&) {
+void SessionHost::execute(const ReviewSessions& action) {
   sessions_.for_each([&](SessionId id, std::unique_ptr<SessionEntry>& entry) {
-    const std::optional<std::string> reason = close_reason(entry->session.session_state(), context_.catalog);
-    if (!reason) return;
-    touch(id, *entry);
-    entry->session.force_close(*reason, context_);
+    Session& session = entry->session;
+    if (!action.user.empty() && (!session.has_login() || session.session_state().account() != action.user)) return;
+    if (const std::optional<std::string> reason = close_reason(session.session_state(), context_.catalog)) {
+      touch(id, *entry);
+      session.force_close(*reason, context_);
+    } else if (session.has_forbidden_consumers(context_)) {
+      touch(id, *entry);
+      session.apply_new_rights(context_);
+    }
   });
 }
 
@@ -268,13 +292,17 @@ void SessionHost::on_commands_taken() {
   sender_commands_from_ = commands_.size();
 }
 
-void SessionHost::run_turns() {
+void SessionHost::run_turns(bool is_behind) {
   if (idle()) return;
   context_.work.refill(settings_.step_units);  // whatever else the step had to do
   for (std::size_t left = turns_.size(); left > 0 && !context_.work.spent(); --left) {
     const SessionId id = turns_.next();
     SessionEntry* at = find(id);
     set_sender({});
+    if (is_behind && turns_.holds_commands(id)) {
+      turns_.end_turn();
+      continue;
+    }
     if (turns_.release(id, commands_)) {
       context_.work.spend(static_cast<std::uint64_t>(settings_.step_units));
       sender_commands_from_ = commands_.size();
@@ -488,6 +516,7 @@ void SessionHost::collect_effects(ShardEffects& effects) {
 void SessionHost::collect_effects(SessionId id, SessionEntry& entry, ShardEffects& effects) {
   entry.busy = false;
   Session& session = entry.session;
+  if (entry.is_stranger && session.has_login()) forget_stranger(id, entry);
   if (const auto to = session.session_state().wanted_shard; to && session.running()) return move_away(id, *to);
   if (session.output().empty()) {
     recycle_output(std::move(session.output()));

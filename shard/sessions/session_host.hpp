@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/crowd.hpp"
 #include "base/flat_map.hpp"
 #include "base/ids.hpp"
 #include "base/rng.hpp"
@@ -121,7 +122,9 @@ class SessionHost {
     return turns_.idle() && context_.unfinished_commits.empty() && context_.ended_consumers.empty() &&
            !context_.provisional.is_due(context_);
   }
-  void run_turns();
+  // `is_behind`: the queues have not yet taken the commands of earlier steps. Sessions then keep their surplus, because
+  // commands may cost far more than their price, and other clients would wait behind all of them.
+  void run_turns(bool is_behind);
   // Ends the step of every session that has had input since the last call. Returns false if there was no such session.
   bool end_steps();
   // The client events that sessions have produced for amq.rabbitmq.event. The shard must take them in each step.
@@ -203,6 +206,7 @@ class SessionHost {
     bool dirty = false;                // has had input since its last end_step()
     bool closing = false;              // CloseSocket was emitted
     std::uint8_t paused_checks = 0;    // by check_paused_clients() in the present pause; wraps
+    bool is_stranger = false;          // is in strangers_
     bool aborting = false;             // CloseSocket was emitted with at_once
     // Full destinations that the session has published to; reading stops until they have room.
     std::vector<Destination> full_destinations;
@@ -218,6 +222,8 @@ class SessionHost {
   void end_session(SessionId id, SessionEntry& entry);
   std::unique_ptr<SessionEntry> take(SessionId id);
   void move_away(SessionId id, ShardIndex to);
+  void evict_stranger();
+  void forget_stranger(SessionId id, SessionEntry& entry);
   void touch(SessionId id, SessionEntry& entry) {
     set_sender(id);
     entry.dirty = any_dirty_ = true;
@@ -264,6 +270,7 @@ class SessionHost {
   std::size_t sender_commands_from_ = 0;
   bool any_dirty_ = false;
   bool refuses_clients_ = false;
+  Crowd strangers_;  // the sessions that have not logged in
 };
 
 }  // namespace warren::shard

@@ -24,7 +24,8 @@ constexpr std::size_t kCopiedCommandsMax = 4096;
 std::uint64_t cost_of(const broker::QueueCommand& command) {
   if (const auto* enqueue = std::get_if<broker::Enqueue>(&command)) {
     const broker::Message& message = *enqueue->message;
-    return message.traits().dead_lettered ? kDeadLetterUnits + message.properties().size() : kCommandUnits;
+    return message.traits().dead_lettered ? kDeadLetterUnits + message.properties().size()
+                                          : kCommandUnits + broker::property_units(message);
   }
   if (std::holds_alternative<broker::Consume>(command) || std::holds_alternative<broker::Cancel>(command))
     return kConsumerUnits;

@@ -41,6 +41,10 @@ class Turns {
   bool release(SessionId session, std::vector<broker::AddressedCommand>& commands);
   // Appends `command` to `commands`, but only once all currently deferred commands have been released.
   void send_last(broker::AddressedCommand command, std::vector<broker::AddressedCommand>& commands);
+  bool holds_commands(SessionId session) const {
+    const Commands* held = commands_.find(session);
+    return held != nullptr && !held->empty();
+  }
 
  private:
   // The commands that were deferred in one step. For a large fanout, this takes over the original buffer, because

@@ -97,7 +97,7 @@ std::string check_access(Result<Definition, std::string> link, const broker::Set
                          const broker::Catalog& catalog) {
   if (!link) return link.error();
   if (is_restricted_user(command.author, catalog))
-    if (std::string error = withhold_keys(*link); !error.empty()) return error;
+    if (std::string error = withhold_privileges(*link); !error.empty()) return error;
   for (const std::vector<Uri>* uris : {&link->sources, &link->destinations})
     for (const Uri& uri : *uris) {
       if (!uri.is_local() || command.author.empty()) continue;
@@ -196,14 +196,29 @@ bool has_restricted_author(const broker::ParameterDefinition& parameter, const b
   return is_link_component(parameter.component) && is_restricted_user(parameter.author, catalog);
 }
 
-std::string withhold_keys(LinkSettings& link) {
+std::string withhold_privileges(LinkSettings& link) {
   for (std::vector<Uri>* uris : {&link.sources, &link.destinations})
     for (Uri& uri : *uris) {
+      uri.is_relayed = true;
       if (!uri.tls) continue;
       if (uri.tls->names_key()) return "only an administrator may name a certfile or keyfile in a URI";
       uri.tls->may_use_default_key = false;
     }
   return {};
+}
+
+std::string policy_author_for(const access::Principal& user, const broker::Catalog& catalog) {
+  std::string author = author_for(user, catalog);
+  return is_restricted_user(author, catalog) ? author : std::string();
+}
+
+void restrict_sources(Upstream& upstream, std::string_view vhost, std::string_view user,
+                      const broker::Catalog& catalog) {
+  if (!is_restricted_user(user, catalog)) return;
+  for (Uri& source : upstream.sources) {
+    source.is_relayed = true;
+    if (source.is_local() && source.vhost != vhost) source.user = user;
+  }
 }
 
 std::string prepare_parameter(broker::SetParameter& command, const JsonValue& value, const broker::Catalog& catalog,

@@ -97,9 +97,16 @@ inline bool is_link_component(std::string_view name) {
 }
 // Whether its links have the permissions of a user who cannot extend them.
 bool has_restricted_author(const broker::ParameterDefinition& parameter, const broker::Catalog& catalog);
-// For a link of such a user. The private keys on a node may belong to other vhosts, so the link gets none. Returns an
-// error text if a URI names one; empty: none does.
-std::string withhold_keys(LinkSettings& link);
+// For a link of such a user. The private keys on a node may belong to other vhosts, so the link gets none. Nor does it
+// count as a local client. Returns an error text if a URI names a key; empty: none does.
+std::string withhold_privileges(LinkSettings& link);
+
+// Returns the author of a federation policy that this user sets; empty for an administrator.
+std::string policy_author_for(const access::Principal& user, const broker::Catalog& catalog);
+// `user` has chosen what is federated from this upstream in `vhost`, by a policy or an upstream set. Unless that is an
+// administrator, the link reads other vhosts of this cluster with that user's permissions, and is no local client.
+void restrict_sources(Upstream& upstream, std::string_view vhost, std::string_view user,
+                      const broker::Catalog& catalog);
 
 // Checks the value, and its author's access to local vhosts, and gives the command an id from `random`. Returns an
 // error text; empty: none. Requires: is_link_component().

@@ -45,6 +45,7 @@ struct Uri {
   std::uint16_t channel_max = 0;      // 0: as the broker offers
   std::uint32_t frame_max = 0;        // likewise
   std::uint32_t timeout_ms = 15'000;  // until the connection is open
+  bool is_relayed = false;            // see broker::session::kRelayedProperty
 
   bool is_local() const { return host.empty(); }
 };

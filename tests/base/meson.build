@@ -2,6 +2,7 @@ base_tests = files(
   'base64_test.cpp',
   'bytes_test.cpp',
   'check_test.cpp',
+  'crowd_test.cpp',
   'exception_guard_test.cpp',
   'flat_map_test.cpp',
   'hash_index_test.cpp',

@@ -167,6 +167,7 @@ def remaining():
         calm(live("lanes-tsan", f"WARREN_BUILD=build/tsan {PYTEST} tests/scenarios/cluster/test_lanes.py", "build-tsan")),
         calm(Step("memory-limit", f"{PYTEST} {MEMORY_LIMIT}", "nodes", ("build",), 3600)),
         calm(live("tenant-asan", f"WARREN_BUILD=build/asan {PYTEST} {TENANT_FUZZER} --fuzz-seconds 600 --seed {first_fresh_seed()}", "build-simulators-asan")),
+        Step("work-long", f"{PYTEST} tests/scenarios/bounds/test_work.py -k random --fuzz-seconds 1200 --seed {first_fresh_seed()}", "nodes", ("build",), 1800),
         Step("ports-long", f"{PYTEST} {PORT_FUZZER} --fuzz-seconds 1200 --seed {first_fresh_seed()}", "nodes", ("build", "install-logins"), 1800),
         calm(Step("counts", f"tools/install strace valgrind && {sys.executable} -m tests.bench.figures.counts", "nodes", ("build", "build-tools"), 1200)),
         calm(Step("worst-case", f"{sys.executable} -m tests.bench.worst_case.operations", "nodes", ("build",), 3600)),

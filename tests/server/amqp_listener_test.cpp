@@ -17,8 +17,7 @@ namespace {
 struct OnePort {
   explicit OnePort(const char* address, std::uint16_t port = 0, bool only_ipv6 = false)
       : listener(io, {{address, port, false}, false, only_ipv6},
-                 {[this] { ++listening; }, [this] { return accepts; },
-                  [this](tcp::socket socket) { accepted.push_back(std::move(socket)); }}) {}
+                 {[this] { ++listening; }, [this](tcp::socket socket) { accepted.push_back(std::move(socket)); }}) {}
 
   bool admits_client(const char* address = "127.0.0.1") {
     const std::size_t before = accepted.size();
@@ -29,7 +28,6 @@ struct OnePort {
   }
 
   boost::asio::io_context io;
-  bool accepts = true;
   int listening = 0;
   std::vector<tcp::socket> accepted;
   AmqpListener listener;
@@ -58,18 +56,6 @@ TEST_CASE("a listener accepts clients only between open and close") {
     CHECK_FALSE(port.listener.is_listening());
     CHECK_FALSE(port.admits_client());
   }
-}
-
-TEST_CASE("clients wait while the listener may not accept them") {
-  OnePort port("127.0.0.1");
-  port.accepts = false;
-  port.listener.open();
-  tcp::socket client(port.io);
-  client.connect({boost::asio::ip::address_v4::loopback(), port.listener.port()});
-  port.io.poll();
-  CHECK(port.accepted.empty());
-  port.accepts = true;
-  CHECK(testing::run_until(port.io, [&] { return port.accepted.size() == 1; }));
 }
 
 TEST_CASE("listeners for all IPv4 and all IPv6 addresses share a port") {

@@ -58,6 +58,7 @@ class OneClient final : public SessionThread {
     run_input(shard::ClientDisconnected{session});
   }
   std::span<char> body_space(SessionId id) const override { return shard_->sessions().session(id)->body_space(); }
+  bool has_login(SessionId id) const override { return shard_->sessions().session(id)->has_login(); }
 
   bool closed = false;
   int direct_reads = 0;  // into a message

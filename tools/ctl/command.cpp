@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/text/json.hpp"
+#include "base/text/utf8.hpp"
 #include "tools/ctl/banner.hpp"
 #include "tools/ctl/migrate/migrate.hpp"
 #include "tools/ctl/print/cells.hpp"
@@ -159,7 +160,7 @@ void CommandRun::print_banner() {
 }
 
 void CommandRun::print_progress(std::string_view line) {
-  if (!invocation_.common.quiet && !is_machine_readable()) environment_.out(fmt::format("{}\n", line));
+  if (!invocation_.common.quiet && !is_machine_readable()) environment_.out(printable_lines(line) + '\n');
 }
 
 void CommandRun::show_waiting(std::string_view text) {
@@ -201,13 +202,14 @@ void CommandRun::print_tables(const JsonValue& value) {
 void CommandRun::print_plain(const JsonValue& value) {
   const JsonMap* map = value.if_object();
   const ResultShape shape = invocation_.operation->shape;
-  if (shape == ResultShape::cluster_status && map != nullptr) return environment_.out(print_cluster_status(*map));
+  if (shape == ResultShape::cluster_status && map != nullptr)
+    return environment_.out(printable_lines(print_cluster_status(*map)));
   if (shape == ResultShape::status && map != nullptr)
-    return environment_.out(print_status(*map, text_of(invocation_.arguments, "unit")));
+    return environment_.out(printable_lines(print_status(*map, text_of(invocation_.arguments, "unit"))));
   if ((shape == ResultShape::report || shape == ResultShape::job) && map != nullptr)
-    return environment_.out(std::string(text_of(*map, "message")) + '\n');
+    return environment_.out(printable_lines(text_of(*map, "message")) + '\n');
   if (is("get_config") && map != nullptr) return environment_.out(text_of(*map, "content"));
-  if (const auto* text = value.if_string()) environment_.out(std::string(*text) + '\n');
+  if (const auto* text = value.if_string()) environment_.out(printable_lines(*text) + '\n');
 }
 
 int CommandRun::print_error(AdminError failure) {

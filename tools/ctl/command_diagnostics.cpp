@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/text/utf8.hpp"
 #include "tools/ctl/command.hpp"
 #include "tools/ctl/commands.hpp"
 #include "tools/ctl/eval.hpp"
@@ -113,7 +114,7 @@ int CommandRun::stream_log() {
     if (lines == nullptr) return print_error("Error:\nthe node sent no log", manage::kUnavailable);
     // The first response only finds the end of the file.
     if (const std::string_view text = text_of(*lines, "message"); !first && !text.empty())
-      environment_.out(fmt::format("{}\n", text));
+      environment_.out(printable_lines(text) + '\n');
     position = {{"offset", fmt::format("{}", integer_of(*lines, "offset").value_or(0))}};
     if (end_ms >= 0 && client_.now_ms() >= end_ms) return manage::kOk;
     client_.pause_ms(kLogPollInterval_ms);

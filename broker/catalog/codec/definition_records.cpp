@@ -105,6 +105,7 @@ void fields(IsOne<PolicyDefinition> auto& policy, Visitor& visit) {
   visit.choice(2, policy.apply_to, ApplyTo::streams);
   signed_field(3, policy.priority, visit);
   visit.table(4, policy.definition);
+  visit.text(5, policy.author);
 }
 
 template <class Visitor>

@@ -62,7 +62,8 @@ void keep_like_classic(amqp::Table& own, const amqp::Table& classic, bool is_sha
 }
 
 bool same(const PolicyDefinition& a, const PolicyDefinition& b) {
-  return a.pattern == b.pattern && a.apply_to == b.apply_to && a.priority == b.priority && a.definition == b.definition;
+  return a.pattern == b.pattern && a.apply_to == b.apply_to && a.priority == b.priority &&
+         a.definition == b.definition && a.author == b.author;
 }
 
 std::size_t count_of(std::string_view key, const PolicyDefinition& policy) {

@@ -45,14 +45,15 @@ void KeyTable::collect(PositionRange range, std::size_t count_max, std::vector<D
 // ---- the index ----
 
 // Multiply-shift hashing (Dietzfelbinger et al. 1997).
-KeyTable::Bucket& KeyTable::bucket_of(const KeyDigest& digest) {
+KeyTable::Bucket& KeyTable::bucket_of(const KeyDigest& digest, bool is_persistent) {
   std::uint64_t word = 0;
   std::memcpy(&word, digest.data(), sizeof word);
-  return buckets_[word * multiplier_ >> (64 - std::countr_zero(buckets_.size()))];
+  return buckets_[(word * multiplier_ >> (64 - std::countr_zero(buckets_.size()))) ^ (is_persistent ? 1 : 0)];
 }
 
 void KeyTable::link(Entry& entry, Number number) {
-  Bucket& bucket = bucket_of(entry.key.digest);
+  has_linked_[entry.key.is_persistent ? 1 : 0] = true;
+  Bucket& bucket = bucket_of(entry.key.digest, entry.key.is_persistent);
   const bool has_chain =
       static_cast<Number>(bucket.newest - first_number_) < static_cast<Number>(number - first_number_);
   entry.previous = bucket.newest;
@@ -62,6 +63,7 @@ void KeyTable::link(Entry& entry, Number number) {
 void KeyTable::build_index() {
   multiplier_ = table_hash("deduplication") | 1;
   first_number_ = 1;
+  has_linked_ = {};
   buckets_ = std::vector<Bucket>(std::max(kBucketsMin, std::bit_ceil(entries_.size())));
   Number number = first_number_;
   for (Entry& entry : entries_) link(entry, number++);
@@ -70,14 +72,30 @@ void KeyTable::build_index() {
 const DeduplicationKey* KeyTable::find(const KeyDigest& digest, bool must_be_persistent, Instant time) {
   const bool is_too_small = buckets_.empty() || entries_.size() > buckets_.size() + buckets_.size() / 4;
   if (is_too_small || buckets_.size() > std::max(kBucketsMin, 4 * entries_.size())) build_index();
-  const Bucket bucket = bucket_of(digest);
+  const Entry* found = find_among(true, digest, time);
+  const Entry* transient = must_be_persistent ? nullptr : find_among(false, digest, time);
+  if (transient != nullptr && (found == nullptr || transient->key.position > found->key.position)) found = transient;
+  return found == nullptr ? nullptr : &found->key;
+}
+
+const KeyTable::Entry* KeyTable::find_among(bool is_persistent, const KeyDigest& digest, Instant time) {
+  if (!has_linked_[is_persistent ? 1 : 0]) return nullptr;
+  Bucket& bucket = bucket_of(digest, is_persistent);
   if ((bucket.filter & filter_bit(digest)) == 0) return nullptr;
+  Entry* newer = nullptr;
   std::size_t end = entries_.size();
   for (Number at = bucket.newest - first_number_; at < end; at = entries_[at].previous - first_number_) {
-    const DeduplicationKey& key = entries_[at].key;
-    if (key.digest == digest && !entries_[at].is_gap && key.time > time && (key.is_persistent || !must_be_persistent))
-      return &key;
     end = at;
+    Entry& entry = entries_[at];
+    if (!entry.is_gap) {
+      if (entry.key.digest == digest && entry.key.is_persistent == is_persistent && entry.key.time > time)
+        return &entry;
+      newer = &entry;
+    } else if (newer != nullptr) {
+      newer->previous = entry.previous;
+    } else {
+      bucket.newest = entry.previous;
+    }
   }
   return nullptr;
 }
@@ -120,9 +138,9 @@ void KeyTable::make_gap(Entry& entry) {
 
 void KeyTable::erase_gaps() {
   for (; !empty() && entries_.front().is_gap; ++first_number_, --gaps_) entries_.pop_front();
-  // Gaps at the end leave newest first, so each one is at the head of its chain.
+  // Gaps at the end leave newest first, so no entry of their chain is newer.
   for (; !empty() && entries_.back().is_gap; --gaps_) {
-    if (!buckets_.empty()) bucket_of(newest().digest).newest = entries_.back().previous;
+    if (!buckets_.empty()) bucket_of(newest().digest, newest().is_persistent).newest = entries_.back().previous;
     entries_.pop_back();
   }
   if (empty() && buckets_.size() > kBucketsMin) buckets_ = std::vector<Bucket>();

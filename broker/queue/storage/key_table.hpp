@@ -1,6 +1,7 @@
 // The deduplication keys that one replica of a queue remembers (decision 86).
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -95,7 +96,11 @@ class KeyTable {
   void make_gap(Entry& entry);
   void erase_gaps();
   void build_index();
-  Bucket& bucket_of(const KeyDigest& digest);
+  // The keys of transient messages have other buckets than those of persistent ones, because a search for the latter
+  // would have to pass any number of them.
+  Bucket& bucket_of(const KeyDigest& digest, bool is_persistent);
+  // Returns the newest entry of that kind, as find() does. Unlinks the gaps that it passes.
+  const Entry* find_among(bool is_persistent, const KeyDigest& digest, Instant time);
   // Makes the entry with this number the newest one of its bucket.
   void link(Entry& entry, Number number);
 
@@ -105,8 +110,9 @@ class KeyTable {
   // The entries of a bucket form a chain, newest first. A chain ends at a number that is not in the table, so removing
   // the oldest entry needs no update (as in the hash chains of zlib). Empty: there is no index.
   std::vector<Bucket> buckets_;
-  Number first_number_ = 1;       // the number of the first entry
-  std::uint64_t multiplier_ = 1;  // odd and secret, so that no client can fill one bucket
+  std::array<bool, 2> has_linked_ = {};  // keys of transient and of persistent messages, since the index was built
+  Number first_number_ = 1;              // the number of the first entry
+  std::uint64_t multiplier_ = 1;         // odd and secret, so that no client can fill one bucket
   // What the next flush() records.
   Position expired_through_ = 0;  // 0: no key has expired
   std::vector<PositionRange> forgotten_;

@@ -130,10 +130,10 @@ void ChannelLifecycle::fail(Channel& channel, const ClientError& error) {
 }
 
 void ChannelLifecycle::fail_overdue() {
+  AckDeadlines deadlines(context_.catalog, context_.settings.consumer_timeout_ms, context_.now.instant_ms);
   channels_.for_each([&](Channel& channel) {
     if (channel.closing || channel.method_id == amqp::ChannelClose::id) return;
-    const std::int64_t limit_ms = overdue_limit_ms(channel.unacked, context_.catalog,
-                                                   context_.settings.consumer_timeout_ms, context_.now.instant_ms);
+    const std::int64_t limit_ms = deadlines.overdue_limit_ms(channel.unacked);
     if (limit_ms == 0) return;
     channel.method_id = {0, 0};
     fail(channel, consumer_timeout_error(channel.ref.number, limit_ms));

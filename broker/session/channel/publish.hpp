@@ -31,6 +31,12 @@ struct PublishExtras {
   bool is_undecodable = false;
 
   bool has_unchecked_keys() const { return permitted_keys < extra_keys.size(); }
+  // The properties of the message no longer contain the keys of BCC.
+  std::size_t footprint_bytes() const {
+    std::size_t bytes = sizeof(PublishExtras) + extra_keys.capacity() * sizeof(std::string);
+    for (const std::string& key : extra_keys) bytes += key.size();
+    return bytes;
+  }
 };
 
 // The route of the last publish with the same arguments. It holds as long as the catalog is the same.
@@ -57,7 +63,8 @@ struct IncomingPublish {
   std::size_t properties_bytes = 0;
 
   std::size_t footprint_bytes() const {
-    return sizeof(IncomingPublish) + arguments.size() + properties_bytes + body_bytes;
+    return sizeof(IncomingPublish) + arguments.size() + properties_bytes + body_bytes +
+           (extras ? extras->footprint_bytes() : 0);
   }
 };
 

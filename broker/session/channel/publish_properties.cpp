@@ -132,7 +132,11 @@ PreparedProperties prepare_properties(std::string_view raw, const PropertyRules&
   amqp::PropertiesView view;
   if (!amqp::scan_properties(raw, view)) {
     result.extras = std::make_unique<PublishExtras>();
-    result.extras->is_undecodable = true;
+    const auto decoded = amqp::decode_properties(raw);
+    if (!decoded && decoded.error() == amqp::DecodeError::too_deep)
+      store_error(*result.extras, amqp::too_deep_text("headers"));
+    else
+      result.extras->is_undecodable = true;
     result.raw = amqp::kNoProperties;
     return result;
   }

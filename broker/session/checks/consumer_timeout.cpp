@@ -28,18 +28,19 @@ std::int64_t ack_limit_ms(QueueId queue, const Catalog& catalog, std::int64_t of
   return by_argument ? *by_argument : by_policy.value_or(of_node_ms);
 }
 
-std::int64_t overdue_limit_ms(const UnackedDeliveries& unacked, const Catalog& catalog, std::int64_t of_node_ms,
-                              Instant now) {
-  const UnackedDelivery* last = nullptr;
-  std::int64_t limit_ms = of_node_ms;
+std::int64_t AckDeadlines::limit_ms(const UnackedDelivery& delivery) {
+  const QueueId queue = delivery.queue.id;
+  if (delivery.ack_limit_ms != 0) return ack_limit_ms(queue, catalog_, of_node_ms_, delivery.ack_limit_ms);
+  if (const std::int64_t* known = limits_ms_.find(queue)) return *known;
+  return limits_ms_[queue] = ack_limit_ms(queue, catalog_, of_node_ms_);
+}
+
+std::int64_t AckDeadlines::overdue_limit_ms(const UnackedDeliveries& unacked) {
   std::int64_t overdue_ms = 0;
   unacked.for_each_unacked([&](const UnackedDelivery& delivery) {
     if (overdue_ms != 0) return;
-    // Neighbouring deliveries mostly come from the same consumer.
-    if (last == nullptr || delivery.queue.id != last->queue.id || delivery.ack_limit_ms != last->ack_limit_ms)
-      limit_ms = ack_limit_ms(delivery.queue.id, catalog, of_node_ms, delivery.ack_limit_ms);
-    last = &delivery;
-    if (limit_ms != 0 && delivery.delivered_ms <= now - limit_ms) overdue_ms = limit_ms;
+    const std::int64_t limit = limit_ms(delivery);
+    if (limit != 0 && delivery.delivered_ms <= now_ - limit) overdue_ms = limit;
   });
   return overdue_ms;
 }

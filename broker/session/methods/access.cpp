@@ -137,6 +137,22 @@ MethodError check_topic_permission(MethodContext& ctx, Permission right, const E
   return check_permission(ctx, access_to(ctx.session, Resource::topic, right, exchange.definition.name, key));
 }
 
+MethodError check_forwarding(MethodContext& ctx, Permission right, std::string_view exchange,
+                             std::optional<std::string_view> key) {
+  const SessionState& session = ctx.session;
+  const Exchange* existing = ctx.step.catalog.find_exchange(session.vhost, exchange);
+  if (existing != nullptr && existing->type_info->name != kTopicType) return {};
+  // A backend cannot be asked about all keys, so it is asked about the one that stands for them in a binding.
+  const Access wanted = access_to(session, Resource::topic, right, exchange, key.value_or("#"));
+  if (!session.rights.user()->has_catalog_permissions())
+    return existing == nullptr ? MethodError() : check_permission(ctx, wanted);
+  if (key) return check_permission(ctx, wanted);
+  if (!access::restricts_topics(ctx.step.catalog, session.vhost, session.account(), exchange, right)) return {};
+  return method_error(amqp::ReplyCode::access_refused,
+                      fmt::format("{} access to all topics in {} refused for user '{}'", name_of(right),
+                                  describe_exchange(exchange, session.vhost_name), session.user()));
+}
+
 MethodError check_extra_keys(MethodContext& ctx, const Exchange& exchange, PublishExtras& extras) {
   constexpr std::uint64_t kKeyUnits = 10;
   if (exchange.type_info->name != kTopicType) extras.permitted_keys = extras.extra_keys.size();
@@ -154,16 +170,23 @@ MethodError check_extra_keys(MethodContext& ctx, const Exchange& exchange, Publi
   return {};
 }
 
+std::vector<ConsumerId> forbidden_consumers(const MethodContext& ctx) {
+  return consumers_where(ctx.channel, [&ctx](const ChannelConsumer& consumer) {
+    // Partition 0 has the name of a partitioned queue, and the other subscriptions end with the one to it.
+    if (consumer.first && consumer.first != consumer.id) return false;
+    const QueueDefinition* queue = ctx.step.catalog.queue(consumer.queue.id);
+    if (queue == nullptr) return false;
+    const Access wanted = access_to(ctx.session, Resource::queue, Permission::read, queue->name);
+    return ctx.session.rights.check(ctx.step.catalog, wanted) == Verdict::refused;
+  });
+}
+
 MethodError cancel_forbidden_consumers(MethodContext& ctx) {
   Channel& channel = ctx.channel;
-  // Partition 0 has the name of a partitioned queue, and the other subscriptions end with the one to it.
-  const auto has_name = [](const ChannelConsumer& each) { return !each.first || each.first == each.id; };
-  for (const ConsumerId id : consumers_where(channel, has_name)) {
+  for (const ConsumerId id : forbidden_consumers(ctx)) {
     const ChannelConsumer& consumer = *channel.consumers.find(id);
-    const QueueDefinition* queue = ctx.step.catalog.queue(consumer.queue.id);
-    if (queue == nullptr) continue;
-    const Access wanted = access_to(ctx.session, Resource::queue, Permission::read, queue->name);
-    if (ctx.session.rights.check(ctx.step.catalog, wanted) != Verdict::refused) continue;
+    const Access wanted =
+        access_to(ctx.session, Resource::queue, Permission::read, ctx.step.catalog.queue(consumer.queue.id)->name);
     MethodError refusal = refusal_of(wanted, ctx.session);
     if (!ctx.session.capabilities.consumer_cancel_notify || channel.pending_consumer()) return refusal;
     log_problem(ctx.session, fmt::format("consumer '{}' was cancelled: {}", consumer.tag, refusal->text), ctx.step);

@@ -5,7 +5,9 @@
 // error so that the handler ends. The caller of the handler drops that error; see waits_for_backend().
 #pragma once
 
+#include <optional>
 #include <string_view>
+#include <vector>
 
 #include "broker/access/access.hpp"
 #include "broker/session/channel/channels.hpp"
@@ -39,13 +41,21 @@ MethodError check_any_queue_permission(MethodContext& ctx, std::string_view queu
 MethodError check_topic_permission(MethodContext& ctx, Permission right, const Exchange& exchange,
                                    std::string_view key);
 
+// For a new definition by which the broker passes messages into this exchange (`write`), or out of it (`read`). Returns
+// 403 if the user's topic permissions do not cover their routing key. `key`: none if it may be any. The exchange need
+// not exist yet.
+MethodError check_forwarding(MethodContext& ctx, Permission right, std::string_view exchange,
+                             std::optional<std::string_view> key = std::nullopt);
+
 // Returns 403 if this is a topic exchange and the user may not write with one of the keys in CC or BCC. There can be
 // thousands, so the check may stop before the last one: if it waits for a backend, or if the step's work is spent. It
 // continues at `extras.permitted_keys` when it is called again.
 MethodError check_extra_keys(MethodContext& ctx, const Exchange& exchange, PublishExtras& extras);
 
-// Cancels the channel's consumers whose queue the user may no longer read. Returns 403 instead if the client cannot be
-// sent basic.cancel: it lacks the capability, or awaits the reply to a method for a consumer. Asks no backend.
+// Returns the channel's consumers whose queue the user may no longer read. Asks no backend.
+std::vector<ConsumerId> forbidden_consumers(const MethodContext& ctx);
+// Cancels those consumers. Returns 403 instead if the client cannot be
+// sent basic.cancel: it lacks the capability, or awaits the reply to a method for a consumer.
 MethodError cancel_forbidden_consumers(MethodContext& ctx);
 
 // Checks both ends of a bind or unbind in RabbitMQ's order. Neither may be the default exchange.

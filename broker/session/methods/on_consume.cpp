@@ -139,6 +139,7 @@ MethodError on(MethodContext& ctx, const amqp::BasicConsume& method) {
   const std::string tag = method.consumer_tag.empty() ? generate_name(kGeneratedTagPrefix, ctx.step.secrets)
                                                       : std::string(method.consumer_tag);
   if (MethodError failure = check_new_consumer(ctx, tag)) return failure;
+  if (MethodError failure = check_argument_count(method.arguments)) return failure;
   if (*name == kReplyQueueName) return consume_direct_replies(ctx, method, tag);
   Result<const QueueDefinition*, ClientError> queue = readable_queue(ctx, *name);
   if (!queue) return queue.error();

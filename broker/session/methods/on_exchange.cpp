@@ -31,10 +31,15 @@ MethodError declare_passively(MethodContext& ctx, const std::string& name) {
 // Checks whether a new exchange may be created.
 MethodError check_creation(MethodContext& ctx, const ExchangeDefinition& wanted) {
   if (MethodError failure = check_exchange_name_not_reserved(wanted.name)) return failure;
+  if (MethodError failure = check_argument_count(wanted.arguments)) return failure;
   if (MethodError failure = check_alternate_exchange(wanted, ctx.session.vhost_name)) return failure;
   if (const amqp::Value* alternate = wanted.arguments.find(kAlternateExchange)) {
     if (MethodError failure = check_exchange_permission(ctx, Permission::read, wanted.name)) return failure;
     if (MethodError failure = check_exchange_permission(ctx, Permission::write, *alternate->text())) return failure;
+    if (MethodError failure = check_forwarding(ctx, Permission::write, *alternate->text())) return failure;
+    if (MethodError failure =
+            wanted.type == "topic" ? check_forwarding(ctx, Permission::read, wanted.name) : MethodError())
+      return failure;
   }
   return check_exchange_arguments(wanted);
 }
@@ -95,6 +100,10 @@ MethodError on(MethodContext& ctx, const amqp::ExchangeBind& method) {
     Bind binding = binding_of(ctx, method);
     if (MethodError failure = check_binding_access(ctx, binding)) return failure;
     if (MethodError failure = check_bind(ctx.step.catalog, binding)) return failure;
+    if (ctx.step.catalog.find_binding(binding) == nullptr) {
+      if (MethodError failure = check_argument_count(binding.arguments)) return failure;
+      if (MethodError failure = check_forwarding(ctx, Permission::write, binding.destination)) return failure;
+    }
     ctx.propose(std::move(binding));
     return {};
   }

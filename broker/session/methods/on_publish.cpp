@@ -294,11 +294,9 @@ MethodError publish_to(MethodContext& ctx, std::unique_ptr<IncomingPublish>& inc
   return {};
 }
 
-// The history from the other broker is trusted, so that its dead letters can be redriven.
-MessageRef with_trusted_deaths(MessageRef message) {
-  amqp::PropertiesView view;
-  if (!amqp::scan_properties(message->properties(), view) || !amqp::find_in_table(view.headers, "x-death"))
-    return message;
+// A publisher at another broker may have forged x-death, so only a dead letter from a backup can be redriven.
+MessageRef with_trusted_deaths(MessageRef message, std::uint16_t ticket) {
+  if ((ticket & kDeadLetterTicket) == 0) return message;
   MessageTraits traits = message->traits();
   traits.dead_lettered = true;
   return with_traits(*message, traits);
@@ -310,7 +308,7 @@ MethodError publish_migrated(MethodContext& ctx, IncomingPublish& publish) {
   const Catalog& catalog = ctx.step.catalog;
   const QueueDefinition* queue = catalog.find_queue(ctx.session.vhost, ctx.channel.last_queue);
   if (queue == nullptr) return queue_not_found(ctx.channel.last_queue, ctx.session.vhost_name);
-  MessageRef message = with_trusted_deaths(publish.builder.finish());
+  MessageRef message = with_trusted_deaths(publish.builder.finish(), publish.method.ticket);
   RouteTargets& targets = ctx.step.route_targets;
   resolve_targets(catalog, ctx.session.self.node, {&current_partition(catalog, *queue, *message).ref, 1}, targets);
   ctx.count(&MessageCounts::publish);
@@ -320,7 +318,7 @@ MethodError publish_migrated(MethodContext& ctx, IncomingPublish& publish) {
   if (targets.queues.empty()) return {};
   Enqueue& sent = std::get<Enqueue>(ctx.step.queue_commands.back().command);
   sent.origin = PublishOrigin::migration;
-  sent.redelivered = publish.method.ticket == kRedeliveredTicket;
+  sent.redelivered = (publish.method.ticket & kRedeliveredTicket) != 0;
   return {};
 }
 

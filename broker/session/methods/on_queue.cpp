@@ -122,12 +122,16 @@ MethodError check_dead_letter_permissions(MethodContext& ctx, const QueueDefinit
   const amqp::Value* exchange = wanted.arguments.find(kDeadLetterExchangeArgument);
   if (exchange == nullptr || exchange->text() == nullptr) return {};
   if (MethodError failure = check_queue_permission(ctx, Permission::read, wanted.name)) return failure;
-  return check_exchange_permission(ctx, Permission::write, *exchange->text());
+  if (MethodError failure = check_exchange_permission(ctx, Permission::write, *exchange->text())) return failure;
+  const amqp::Value* key = wanted.arguments.find("x-dead-letter-routing-key");
+  if (key == nullptr || key->text() == nullptr) return check_forwarding(ctx, Permission::write, *exchange->text());
+  return check_forwarding(ctx, Permission::write, *exchange->text(), *key->text());
 }
 
 // Checks a declaration for which no queue exists, and adds the node's defaults to it.
 MethodError complete_declaration(MethodContext& ctx, QueueDefinition& wanted) {
   const SessionState& session = ctx.session;
+  if (MethodError failure = check_argument_count(wanted.arguments)) return failure;
   if (MethodError failure = check_dead_letter_permissions(ctx, wanted)) return failure;
   if (wanted.has_members() && !ctx.channel.generated_name.empty())
     return precondition_failed("Cannot declare a server-named queue for type " +
@@ -308,10 +312,12 @@ MethodError on(MethodContext& ctx, const amqp::QueueBind& method) {
     return queue.error();
   if (MethodError failure = check_binding_arguments(ctx.step.catalog, *binding)) return failure;
   // An existing binding changes nothing in the catalog, so it needs no proposal.
-  if (ctx.step.catalog.find_binding(*binding) == nullptr)
+  if (ctx.step.catalog.find_binding(*binding) == nullptr) {
+    if (MethodError failure = check_argument_count(binding->arguments)) return failure;
     ctx.propose(std::move(*binding));
-  else if (!ctx.awaits_other_shards() && !method.nowait)
+  } else if (!ctx.awaits_other_shards() && !method.nowait) {
     ctx.reply(amqp::QueueBindOk{});
+  }
   return {};
 }
 

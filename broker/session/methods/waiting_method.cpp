@@ -27,6 +27,7 @@ MethodError handle_method(MethodContext& ctx, std::string_view payload) {
     case amqp::DecodeStatus::bad_utf8:
       ctx.channel.method_id = {0, 0};
       return method_error(amqp::ReplyCode::frame_error, "Malformed UTF-8 in shortstr");
+    case amqp::DecodeStatus::too_deep: return precondition_failed(amqp::too_deep_text("arguments"));
     default:
       return method_error(amqp::ReplyCode::frame_error, amqp::cannot_decode_text(amqp::method_arguments(payload)));
   }

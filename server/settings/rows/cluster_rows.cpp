@@ -102,7 +102,12 @@ constexpr SettingRow kClusterRows[] = {
     {"distribution.listener.interface", "address",
      "listen address for inter-node connections (default: the AMQP listen address)",
      [](V v, S s) { return parse_address(v, s.cluster.listen_address); }},
-    {"cluster.ssl_options.cacertfile", "file", "CA certificates for inter-node connections; enables inter-node TLS",
+    {"cluster.encryption", "true or false",
+     "encrypts inter-node connections with a key derived from the cluster secret; a connection is unencrypted only if "
+     "both nodes set false (default: true)",
+     [](V v, S s) { return parse_flag(v, s.cluster.is_encrypted); }},
+    {"cluster.ssl_options.cacertfile", "file",
+     "CA certificates for inter-node connections, which then require certificates",
      [](V v, S s) { return parse_text(v, s.cluster.tls.authorities); }},
     {"cluster.ssl_options.certfile", "file",
      "this node's certificate for inter-node TLS, including any intermediate certificates",

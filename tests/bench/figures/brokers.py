@@ -125,6 +125,9 @@ class Warren(Node):
     def no_affinity_settings(self):
         return "shard_affinity = false\n"
 
+    def unencrypted_settings(self):
+        return "cluster.encryption = false\n"
+
     def sleeping_settings(self):
         return "shard_poll_time = 0\n"
 

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "broker/access/private_address.hpp"
 #include "broker/access/rights.hpp"
 #include "broker/access/scopes.hpp"
 #include "tests/broker/session/surroundings.hpp"
@@ -199,6 +200,15 @@ TEST_CASE("failures with tokens count only for their address") {
   CHECK_FALSE(throttled_name({"app", kToken}, rules));
   CHECK(throttled_name({"app", "password"}, rules) == "app");
   CHECK(throttled_name({"app", kToken}, LoginRules()) == "app");
+}
+
+TEST_CASE("private addresses end where their networks do") {
+  for (const char* address : {"10.0.0.1", "127.0.0.1", "172.16.0.1", "172.31.255.255", "192.168.1.1", "169.254.0.1",
+                              "100.127.0.1", "::1", "fd00::1", "fe80::1%eth0"})
+    CHECK_MESSAGE(is_private_address(address), address);
+  for (const char* address : {"11.0.0.1", "172.15.0.1", "172.32.0.1", "192.169.0.1", "100.128.0.1", "2001:db8::1",
+                              "a00::1", "::", "10.example.com", ""})
+    CHECK_FALSE_MESSAGE(is_private_address(address), address);
 }
 
 }  // namespace warren::access::login_test

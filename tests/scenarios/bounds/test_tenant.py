@@ -28,6 +28,8 @@ SECONDS_BETWEEN_PRODUCTS = 120
 class Trial:
     def __init__(self, cluster, seed):
         settings = f"vm_memory_high_watermark.absolute = {WATERMARK_BYTES}\n"
+        if not IS_SANITIZED:
+            cluster.environment["WARREN_AUDIT_WORK"] = "1"
         self.nodes = operated(cluster, ("a", "b", "c"), settings, options=("--shards", "2"))
         self.random = random.Random(seed)
         self.admin = Api(self.nodes[0])
@@ -101,6 +103,7 @@ def test_random_requests_of_a_tenant_harm_nobody(request, trial):
         print("The last requests:", *tenant.history, sep="\n")
         raise
     trial.check()
+    assert [line for node in trial.nodes for line in node.log().splitlines() if "uncharged work" in line] == []
     print(f"accepted: {dict(tenant.accepted)}; {trial.bystander.summary()}")
     assert len(tenant.accepted) == len(tenant.actions), "the broker has accepted every kind of request"
     # A sanitizer reports leaks by the exit code.

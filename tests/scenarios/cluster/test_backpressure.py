@@ -63,3 +63,17 @@ def test_closure_for_a_limit_is_reported(cluster):
     wait_for(lambda: metric(node, "rabbitmq_connections_closed_for_limit_total") == 1, what="the closure is counted")
     wait_for(lambda: find(node, "connection_closed_for_limit"), what="doctor shows the closure")
     node.ctl("cluster_report", output="closed a connection that had exceeded a limit")
+
+
+def test_moves_do_not_use_up_a_delivery_limit(cluster):
+    """A message that a consumer holds while its queue moves between nodes is not discarded by its delivery limit."""
+    a, b, c = cluster.form("disc", "disc", "disc")
+    a.declare(queue="q", durable=True, arguments={"x-queue-type": "quorum", "x-delivery-limit": 0})
+    confirming(c.channel()).publish_confirmed("q", b"job")
+    worker = c.channel()
+    worker.consume("q")
+    worker.expect_bodies(b"job")
+    for node in (b, a):
+        a.ctl("transfer_queue", "q", node.name)
+        wait_for(lambda node=node: node.queues("--local") == ["q"], what="the queue has moved")
+    assert c.queues(columns=("name", "messages")) == [("q", 1)]

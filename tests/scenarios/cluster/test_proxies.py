@@ -3,12 +3,16 @@
 import contextlib
 import select
 import socket
+import subprocess
 import threading
 import time
+
+import pytest
 
 from tests.support.backlogs import depth
 from tests.support.clients import confirming
 from tests.support.cluster import Node
+from tests.support.paths import BUILD
 from tests.support.waiting import wait_for
 
 PROXY_HOST = "127.0.0.2"
@@ -24,6 +28,7 @@ class Proxy:
         self.partners = {}  # each socket, and the one to which its bytes go
         self.stalled = set()  # sockets whose bytes are dropped
         self.stalls_at = None  # the first connection that carries these bytes is stalled
+        self.recorded = None  # a bytearray that gets all traffic
         self.start()
 
     def start(self):
@@ -62,6 +67,8 @@ class Proxy:
         """Returns whether the connection is still open."""
         with contextlib.suppress(OSError):
             data = source.recv(1 << 16)
+            if self.recorded is not None:
+                self.recorded += data
             if self.stalls_at and self.stalls_at in data:
                 self.stalled, self.stalls_at = {source, target}, None
             if source not in self.stalled:
@@ -81,9 +88,11 @@ class ProxiedNode(Node):
         cluster.cleanup.callback(self.proxy.stop)
 
 
-def behind_proxies(cluster, names):
+def behind_proxies(cluster, names, settings=""):
     config = cluster.folder / "proxied.conf"
-    config.write_text(f"distribution.listener.interface = 127.0.0.1\ncluster_down_after = {DOWN_AFTER * 1000:.0f}\n")
+    config.write_text(
+        f"distribution.listener.interface = 127.0.0.1\ncluster_down_after = {DOWN_AFTER * 1000:.0f}\n{settings}\n"
+    )
     members = [ProxiedNode(cluster, name, ["--config", str(config)]) for name in names]
     cluster.nodes += members
     members[0].start()
@@ -149,10 +158,42 @@ def test_stalled_connections_are_replaced(cluster):
 
 def test_stalled_lane_is_replaced(cluster):
     """A message arrives although the proxy stalls the one connection that carries it."""
-    a, _, c = behind_proxies(cluster, "abc")
+    a, _, c = behind_proxies(cluster, "abc", "cluster.encryption = false")
     c.declare(queue="q", durable=True)
     c.proxy.stalls_at = b"this body stalls its lane"
     channel = a.channel()
     channel.publish("q", c.proxy.stalls_at)
     wait_for(lambda: c.proxy.stalled, what="the lane is stalled")
     wait_for(lambda: depth(c, "q") == 1, 60, "the message arrives")
+
+
+@pytest.mark.parametrize("is_encrypted", [True, False])
+def test_traffic_between_nodes_is_encrypted(cluster, is_encrypted):
+    """By default the network shows neither messages nor the requests of warrenctl. A setting turns that off for nodes."""
+    a, b = behind_proxies(cluster, "ab", "" if is_encrypted else "cluster.encryption = false")
+    a.proxy.recorded = b.proxy.recorded = recorded = bytearray()
+    b.declare(queue="q", durable=True)
+    confirming(a.channel()).publish_confirmed("q", b"a private body")
+    elsewhere = {"RABBITMQ_DIST_PORT": str(a.cluster_port), "WARREN_RUN_DIR": str(cluster.folder / "no-sockets")}
+    command = [BUILD / "warrenctl", "-n", a.name, "authenticate_user", "guest", "a private password"]
+    result = subprocess.run(command, env=a.environment | elsewhere, capture_output=True, text=True, check=False)
+    assert result.returncode == 65, f"the node has checked the password: {result.stderr}"
+    assert b"warrenctl" in recorded, "the request has passed the proxy"
+    assert b"a private password" not in recorded
+    assert (b"a private body" in recorded) != is_encrypted
+
+
+def test_full_buffer_for_a_refusing_node_nacks(cluster):
+    """Every confirmed message reaches a transient queue behind a firewall; those beyond the buffer are nacked."""
+    a, b, c = behind_proxies(cluster, "abc", "vm_memory_high_watermark.absolute = 150MB")
+    c.declare(queue="transient")
+    channel = confirming(a.channel())
+    c.proxy.stop()
+    wait_for(lambda: a.running() == "ab", what="c is marked down")
+    for _ in range(20):
+        channel.publish("transient", bytes(1 << 20))
+    outcomes = channel.outcomes(20)
+    assert any(outcomes) and not all(outcomes)
+    c.proxy.start()
+    cluster.await_running(a, b, c)
+    wait_for(lambda: depth(c, "transient") == sum(outcomes), what="the confirmed messages arrive")

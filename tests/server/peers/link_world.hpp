@@ -39,7 +39,10 @@ struct PeerNode {
       : world(its_world), id(its_id), name("w" + std::to_string(its_id.value)), secrets{std::move(secret)} {
     peers = std::make_unique<PeerNetwork>(
         std::vector<boost::asio::io_context*>(shard_count, &world.io),
-        PeerSettings{{name, [this] { return secrets; }, [tls] { return tls; }}, "127.0.0.1", port, incarnation},
+        PeerSettings{{{name, [this] { return secrets; }, tls == nullptr}, [tls] { return tls; }},
+                     "127.0.0.1",
+                     port,
+                     incarnation},
         PeerEvents{
             [this](NodeId from, std::string bytes) { control[from].push_back(bytes); },
             [this](NodeId from, ShardIndex to, const shard::ShardBatch& batch) {

@@ -118,7 +118,7 @@ TEST_CASE("a connection that was opened with a secret cannot send its request af
   PeerNode node(world, kFirst, 1, "old");
   std::shared_ptr<FrameSocket> held;
   bool is_closed = false;
-  Connector::start(world.io, {"tool", [] { return manage::ClusterSecrets{"old"}; }}, cluster::ConnectionPurpose::rpc,
+  Connector::start(world.io, {{"tool", [] { return manage::ClusterSecrets{"old"}; }}}, cluster::ConnectionPurpose::rpc,
                    {"127.0.0.1", node.peers->port(), {}, std::chrono::seconds(20)},
                    [&](std::shared_ptr<FrameSocket> socket, const cluster::PeerError&) { held = std::move(socket); });
   REQUIRE(world.run_until([&] { return held != nullptr; }));
@@ -284,7 +284,7 @@ TEST_CASE("an RPC that finds no node, the wrong node or no response ends with an
   CHECK_FALSE(unreachable.received);
   CHECK(world.run_until([&] { return unreachable.received && wrong.received && late.received; }));
   CHECK(unreachable.message == "Connection refused");
-  CHECK(wrong.message == "the cluster secrets differ");
+  CHECK(wrong.message == "the cluster secrets differ (unverified)");
   CHECK(late.message.find("timed out") != std::string::npos);
   CHECK_FALSE((unreachable.ok || wrong.ok || late.ok));
   // Late and unknown responses are ignored.

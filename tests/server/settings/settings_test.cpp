@@ -139,7 +139,7 @@ TEST_CASE("HTTP has its default port if AMQP has its default port, and no other 
   using Listeners = std::vector<ListenerSettings>;
   CHECK(with_file("").management.listeners == Listeners{{"::", 15672}});
   CHECK(with_file("listeners.tcp.default = 5673").management.listeners.empty());
-  CHECK(with_file("").prometheus.listeners == Listeners{{"::", 15692}});
+  CHECK(with_file("").prometheus.listeners == Listeners{{"127.0.0.1", 15692}});
   CHECK(with_file("listeners.tcp.default = 5673").prometheus.listeners.empty());
   CHECK(with_file("management.tcp.listener = none").management.listeners.empty());
   CHECK(with_file("management.tcp.ip = 127.0.0.1").management.listeners == Listeners{{"127.0.0.1", 15672}});

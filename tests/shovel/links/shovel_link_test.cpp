@@ -311,7 +311,7 @@ TEST_CASE_FIXTURE(Shovelling, "the shovel of a deleted user does not run for a n
       .vhost = "/",
       .component = std::string(kShovelComponent),
       .name = "s",
-      .value = R"({"src-uri":"amqp://","src-queue":"in","dest-uri":"amqp://b","dest-queue":"out","reconnect-delay":1})",
+      .value = R"({"src-uri":"amqp://","src-queue":"in","dest-uri":"amqp://","dest-queue":"out","reconnect-delay":1})",
       .id = 1,
       .author = "bob"};
   add_user();

@@ -66,6 +66,8 @@ def check_inputs(machines):
             ("first", "copy")
         }
     machines.run("new3", "warrenctl redrive dead")
+    assert channel.ready("dead") >= 1, "the x-death header of another broker is not trusted"
+    machines.run("new3", "warrenctl move_messages dead work --headers x-first-death-queue=work")
     wait_for(lambda: channel.ready("work") >= 1, what="the dead letter is back in its queue")
     count = channel.ready("log")
     channel.call("basic.qos", prefetch_count=100)

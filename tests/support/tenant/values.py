@@ -12,7 +12,7 @@ _EDGES = [0, 1 << 7, 1 << 8, 1 << 16, 1 << 31, 1 << 32, _TEN_YEARS_MS, (1 << 63)
 _TEXT_BYTES = [0, 1, 127, 128, 129, 254, 255, 256, 257, 4096, 65_536]
 # Around the size from which a body is shared, a chunk, and a frame.
 _BODY_BYTES = [0, 1, 100, 100, 100, 4000, 4095, 4096, 4097, 65_536, 131_064, 131_065, 300_000]
-_HEADERS = ["CC", "BCC", "x-delay", "x-death", "x-partition-key", "x-delivery-count", "x-stream-offset",
+HEADERS = ["CC", "BCC", "x-delay", "x-death", "x-partition-key", "x-delivery-count", "x-stream-offset",
             "x-stream-filter-value", "x-first-death-queue", "x-received-from", "x-match", "hash"]  # fmt: skip
 _CONSUMER_ARGUMENTS = ["x-priority", "x-stream-offset", "x-stream-filter", "x-cancel-on-ha-failover", "x-consumer-timeout"]
 
@@ -93,7 +93,7 @@ class Values:
         return kind, required | self.keys_of("exchange", kind)
 
     def headers(self):
-        headers = {self.random.choice(_HEADERS): self.anything() for _ in range(self.random.randrange(3))}
+        headers = {self.random.choice(HEADERS): self.anything() for _ in range(self.random.randrange(3))}
         for name in {"CC", "BCC"} & set(headers):
             headers[name] = [self.text() for _ in range(self.random.randrange(3))]
         if self.one_in(10):

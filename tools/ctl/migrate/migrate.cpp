@@ -73,7 +73,7 @@ class Migration {
  private:
   bool flag(std::string_view name) const { return flag_of(invocation_.arguments, name); }
   void say(const std::string& line) {
-    if (brokers_.ok()) environment_.out(line + '\n');
+    if (brokers_.ok()) environment_.out(printable_lines(line) + '\n');
     drawn_lines_ = 0;
   }
   bool is_timed_out() const {
@@ -135,9 +135,24 @@ class Migration {
       return brokers_.fail(fmt::format("{}, so no definitions were copied. {}", plan.new_ttls.front().text,
                                        plan.new_ttls.front().advice));
     if (is_outbound_) return export_definitions(plan.definitions);
+    if (plan.deletes_default_user) require_unused_default_user();
     JsonMap wanted = plan.definitions;
     if (!with_links) remove_links(wanted);
     brokers_.ask_warren("import_definitions", {{"definitions", as_export(std::move(wanted))}, {"balanced", true}});
+    if (!plan.deletes_default_user) return;
+    brokers_.ask_warren("delete_user", {{"username", "guest"}});
+    say("Deleted the user guest, which RabbitMQ does not have.");
+  }
+
+  // Its deletion must not cut off an application, nor this command.
+  void require_unused_default_user() {
+    const JsonList connections = brokers_.warren_rows("list_connections", {{"columns", JsonList{"user"}}});
+    const auto is_guest = [](const JsonValue& row) { return text_of(fields_of(row), "user") == "guest"; };
+    const auto own_url = read_url(invocation_.common.url);
+    if (std::ranges::any_of(connections, is_guest) || (own_url && own_url->user == "guest"))
+      brokers_.fail(
+          "Warren's user guest is in use, and its default password would give access to the migrated messages. "
+          "Change that password, or switch to another user, and repeat this command");
   }
 
   // One by one, because RabbitMQ stops at the first that it refuses.
@@ -473,11 +488,6 @@ class Migration {
     if (!is_outbound_ && scope_.queue_pattern.empty() && read_brokers())
       copy_definitions(make_plan(/*is_resumed=*/true), /*with_links=*/true);
     for (const std::string& vhost : plan.vhosts) set_migration(vhost, name_, {});
-    // This comes last, because the command may have logged in as that user.
-    if (plan.deletes_default_user) {
-      brokers_.ask_warren("delete_user", {{"username", "guest"}});
-      say("Deleted the user guest, which RabbitMQ does not have.");
-    }
   }
 
   void print_success() {

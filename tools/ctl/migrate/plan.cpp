@@ -36,20 +36,19 @@ void plan_connections(const Survey& survey, const JsonMap& source, const Migrati
 }
 
 // The password of the default user is public. So that user gives way to RabbitMQ's user of that name, or to none.
-void plan_default_user(const Survey& survey, const MigrationScope& scope, JsonMap& present, MigrationPlan& plan) {
+void plan_default_user(const Survey& survey, JsonMap& present, MigrationPlan& plan) {
   const JsonList& users = list_of(survey.definitions, "users");
   const auto guest =
       std::ranges::find(users, "guest", [](const JsonValue& user) { return text_of(fields_of(user), "name"); });
   if (guest != users.end() && is_default_user(fields_of(*guest))) return;
   if (!remove_default_user(present) || guest != users.end()) return;
-  plan.deletes_default_user = !scope.is_pilot();
+  plan.deletes_default_user = true;
   plan.findings.push_back({"Warren has the default administrator guest with the password guest, but RabbitMQ does not",
-                           scope.is_pilot() ? "Delete it when you no longer need it: warrenctl delete_user guest"
-                                            : "--finish deletes it."});
+                           "The migration deletes it before it moves any message."});
 }
 
 void plan_import(Survey& survey, JsonMap& present, const MigrationRequest& request, MigrationPlan& plan) {
-  plan_default_user(survey, request.scope, present, plan);
+  plan_default_user(survey, present, plan);
   if (!request.scope.vhost.empty()) keep_vhost(survey.definitions, request.scope.vhost);
   add_findings(findings_of(survey, request.has_external_backend), plan);
   plan.new_ttls = new_quorum_ttls(survey.definitions, survey.definitions, survey.version());

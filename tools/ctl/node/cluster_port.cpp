@@ -3,9 +3,9 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/read.hpp>
+#include <boost/asio/write.hpp>
 #include <charconv>
-#include <chrono>
 #include <iterator>
 #include <utility>
 
@@ -13,14 +13,16 @@
 #include "manage/core/errors.hpp"
 #include "manage/secret/cookie.hpp"
 #include "manage/secret/handshake.hpp"
-#include "tools/ctl/symlinks.hpp"
+#include "manage/secret/psk.hpp"
+#include "persist/disk/guarded_open.hpp"
+#include "tools/ctl/node/blocking_connection.hpp"
 
 namespace warren::ctl {
 namespace {
 
 using cluster::PeerError;
 using cluster::PeerFrame;
-using Stream = boost::asio::ip::tcp::iostream;
+using Stream = BlockingConnection;
 
 constexpr std::int64_t kHandshakeTimeout_ms = 10'000;
 // The node closes the connection after two minutes.
@@ -41,13 +43,8 @@ std::string find_secret_text(manage::GetEnv environment) {
   const char* home = environment("HOME");
   for (const char* name : {".warren_secret", ".erlang.cookie"}) {
     const std::string path = fmt::format("{}/{}", home == nullptr ? "" : home, name);
-    const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | symlink_guard(path));
-    if (descriptor < 0) continue;
     constexpr std::size_t kReadBytesMax = 4096;
-    std::string text(kReadBytesMax, '\0');
-    text.resize(static_cast<std::size_t>(std::max<ssize_t>(::read(descriptor, text.data(), text.size()), 0)));
-    ::close(descriptor);
-    return text.substr(0, text.find('\n'));
+    if (const auto text = persist::read_guarded(path, kReadBytesMax)) return text->substr(0, text->find('\n'));
   }
   return {};
 }
@@ -55,7 +52,19 @@ std::string find_secret_text(manage::GetEnv environment) {
 bool read_more(Stream& stream, std::size_t count, std::string& bytes) {
   const std::size_t had = bytes.size();
   bytes.resize(had + count);
-  return static_cast<bool>(stream.read(bytes.data() + had, static_cast<std::streamsize>(count)));
+  const auto space = boost::asio::buffer(bytes.data() + had, count);
+  return !stream.transfer([&](auto& from, auto done) { boost::asio::async_read(from, space, done); });
+}
+
+// The next read reports an error.
+void send_all(Stream& stream, std::string_view bytes) {
+  stream.transfer([&](auto& to, auto done) { boost::asio::async_write(to, boost::asio::buffer(bytes), done); });
+}
+
+bool start_encryption(Stream& stream, const Secret& key) {
+  boost::asio::ssl::context settings(manage::new_psk_context());
+  stream.start_tls(settings, [&key](Stream::TlsStream& tls) { manage::set_psk(tls.native_handle(), key); });
+  return !stream.error();
 }
 
 // The frame refers to `bytes`. Returns none if the connection ends, or the frame is too long.
@@ -74,16 +83,19 @@ std::string why_ended(const Stream& stream) { return stream.error() ? stream.err
 std::optional<PeerError> shake_hands(Stream& stream, const ClusterPort& to, const std::string& node) {
   manage::PeerHandshake handshake({"warrenctl", [&to] { return to.secrets; }}, cluster::ConnectionPurpose::rpc, node);
   std::string bytes;
-  stream << handshake.first_bytes() << std::flush;
+  send_all(stream, handshake.first_bytes());
   if (!read_more(stream, cluster::kPreambleBytes, bytes)) return PeerError{why_ended(stream)};
   manage::PeerHandshake::Step step = handshake.on_preamble(bytes);
   while (!step.error && !step.done) {
-    stream << step.send << std::flush;
+    send_all(stream, step.send);
+    if (!step.tls_key.empty() && !start_encryption(stream, step.tls_key)) return PeerError{why_ended(stream)};
+    send_all(stream, step.send_encrypted);
     const std::optional<cluster::FrameView> frame = read_frame(stream, cluster::kHandshakeBytesMax, bytes);
     if (!frame) return PeerError{why_ended(stream)};
     step = handshake.on_frame(frame->kind, frame->payload);
   }
-  if (step.error && step.error->kind == PeerError::Kind::tls_required) step.error->text = "it requires TLS; use --url";
+  if (step.error && step.error->kind == PeerError::Kind::tls_required)
+    step.error->text = "it requires a TLS certificate; use --url";
   return step.error;
 }
 
@@ -108,24 +120,22 @@ Result<manage::AdminResult, ConnectError> call_cluster_port(const ClusterPort& t
   if (encoded.size() > cluster::kRpcBytesMax)
     return manage::AdminResult(manage::AdminError{
         "the request is too long for the cluster port; use --url", manage::kDataError, "too_long", {}});
-  Stream stream;
-  const auto expire_within = [&](std::int64_t most_ms) {
-    stream.expires_after(std::chrono::milliseconds(timeout_ms < 0 ? most_ms : std::min(most_ms, timeout_ms)));
+  const auto at_most = [timeout_ms](std::int64_t most_ms) {
+    return timeout_ms < 0 ? most_ms : std::min(most_ms, timeout_ms);
   };
-  expire_within(kHandshakeTimeout_ms);
-  stream.connect(to.host, std::to_string(to.port));
-  if (!stream) return ConnectError{ConnectError::Kind::unreachable, why_ended(stream)};
+  Stream stream(to.host, to.port, at_most(kHandshakeTimeout_ms));
+  if (stream.error()) return ConnectError{ConnectError::Kind::unreachable, why_ended(stream)};
   if (const std::optional<PeerError> error = shake_hands(stream, to, request.node)) {
     const bool is_denied = error->kind == PeerError::Kind::secrets_differ;
     return ConnectError{is_denied ? ConnectError::Kind::denied : ConnectError::Kind::unreachable, error->text};
   }
 
-  expire_within(kResponseTimeout_ms);
+  stream.expire_after(at_most(kResponseTimeout_ms));
   std::string bytes;
   cluster::append_frame(bytes, PeerFrame::rpc_request, encoded);
-  stream << bytes << std::flush;
+  send_all(stream, bytes);
   const std::optional<cluster::FrameView> frame = read_frame(stream, cluster::kRpcBytesMax, bytes);
-  if (!frame && stream.error() == boost::asio::error::timed_out) return ConnectError{ConnectError::Kind::timed_out, {}};
+  if (!frame && stream.error() == boost::beast::error::timeout) return ConnectError{ConnectError::Kind::timed_out, {}};
   if (!frame || frame->kind != PeerFrame::rpc_response)
     return ConnectError{ConnectError::Kind::broken,
                         "the connection to the node broke before it answered: " +

@@ -23,8 +23,9 @@ struct ClusterPort {
 std::optional<ClusterPort> find_cluster_port(std::string_view node, const std::string& cookie,
                                              manage::GetEnv environment);
 
-// Sends one request without TLS. A negative timeout means none. The error is `denied` if the node uses another cluster
-// secret, and has `is_starting` if the node does not accept requests yet. Requires: `request.node` is set.
+// Sends one request, encrypted unless the node runs version 0.6.0. A negative timeout means none. The error is `denied`
+// if the node uses another cluster secret, and has `is_starting` if the node does not accept requests yet. Requires:
+// `request.node` is set.
 Result<manage::AdminResult, ConnectError> call_cluster_port(const ClusterPort& to,
                                                             const manage::OperationRequest& request,
                                                             std::int64_t timeout_ms);

@@ -2,11 +2,7 @@
 
 #include <fmt/core.h>
 
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/ssl.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/core/tcp_stream.hpp>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/read.hpp>
 #include <boost/beast/http/string_body.hpp>
@@ -17,6 +13,7 @@
 
 #include "manage/http/http_format.hpp"
 #include "manage/protocol/limits.hpp"
+#include "tools/ctl/node/blocking_connection.hpp"
 
 namespace warren::ctl {
 
@@ -30,22 +27,18 @@ namespace {
 // One request and one response, with one timeout for all steps.
 class Exchange {
  public:
-  Exchange(const NodeUrl& url, std::int64_t timeout_ms) : stream_(context_) {
-    if (timeout_ms >= 0) stream_.expires_after(std::chrono::milliseconds(timeout_ms));
-    asio::ip::tcp::resolver resolver(context_);
-    const auto found = resolver.resolve(url.host, std::to_string(url.port), error_);
-    if (!error_) run([&](auto done) { stream_.async_connect(found, [done](error_code e, auto) { done(e); }); });
+  Exchange(const NodeUrl& url, std::int64_t timeout_ms)
+      : connection_(url.host, url.port, timeout_ms), error_(connection_.error()) {
     if (!error_ && url.has_tls) shake_hands(url);
   }
 
   error_code write(const http::request<http::string_body>& request) {
-    transfer([&](auto& stream, auto done) { http::async_write(stream, request, done); });
-    return error_;
+    return error_ = connection_.transfer([&](auto& stream, auto done) { http::async_write(stream, request, done); });
   }
   error_code read(http::response_parser<http::string_body>& parser) {
     beast::flat_buffer buffer(manage::limits::kUnparsedHttpBytesMax);
-    transfer([&](auto& stream, auto done) { http::async_read(stream, buffer, parser, done); });
-    return error_;
+    return error_ =
+               connection_.transfer([&](auto& stream, auto done) { http::async_read(stream, buffer, parser, done); });
   }
   error_code error() const { return error_; }
 
@@ -57,32 +50,15 @@ class Exchange {
     else
       authorities.load_verify_file(url.ca_file, error_);
     if (error_) return;
-    tls_.emplace(stream_, authorities);
-    tls_->set_verify_mode(asio::ssl::verify_peer);
-    tls_->set_verify_callback(asio::ssl::host_name_verification(url.host));
-    SSL_set_tlsext_host_name(tls_->native_handle(), url.host.c_str());
-    run([&](auto done) { tls_->async_handshake(asio::ssl::stream_base::client, done); });
-  }
-  template <class Start>
-  void transfer(const Start& start) {
-    const auto done = [this](error_code error, std::size_t) { error_ = error; };
-    run([&](auto) {
-      if (tls_)
-        start(*tls_, done);
-      else
-        start(stream_, done);
+    connection_.start_tls(authorities, [&url](BlockingConnection::TlsStream& tls) {
+      tls.set_verify_mode(asio::ssl::verify_peer);
+      tls.set_verify_callback(asio::ssl::host_name_verification(url.host));
+      SSL_set_tlsext_host_name(tls.native_handle(), url.host.c_str());
     });
-  }
-  template <class Start>
-  void run(Start&& start) {
-    start([this](error_code error) { error_ = error; });
-    context_.restart();
-    context_.run();
+    error_ = connection_.error();
   }
 
-  asio::io_context context_{1};
-  beast::tcp_stream stream_;
-  std::optional<asio::ssl::stream<beast::tcp_stream&>> tls_;
+  BlockingConnection connection_;
   error_code error_;
 };
 

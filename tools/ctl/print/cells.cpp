@@ -5,21 +5,19 @@
 #include <algorithm>
 #include <boost/json/visit.hpp>
 
+#include "base/text/utf8.hpp"
+
 namespace warren::ctl {
 namespace {
 
+// rabbitmqctl writes these three with letters.
 std::string escaped(std::string_view text) {
+  constexpr std::string_view kNamed = "\n\t\r";
+  constexpr std::string_view kLetters = "ntr";
   std::string out;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (c == '\n')
-      out += "\\n";
-    else if (c == '\t')
-      out += "\\t";
-    else if (c == '\r')
-      out += "\\r";
-    else if (byte < ' ' || c == '\x7f')
-      out += fmt::format("\\{:03o}", byte);
+  for (const char c : printable_text(text, kNamed)) {
+    if (const std::size_t at = kNamed.find(c); at != kNamed.npos)
+      out += {'\\', kLetters[at]};
     else
       out += c;
   }

@@ -6,6 +6,8 @@
 #include <cctype>
 #include <vector>
 
+#include "base/text/utf8.hpp"
+
 namespace warren::ctl {
 namespace {
 
@@ -19,10 +21,12 @@ std::string term_pair(std::string_view name, std::string_view term) {
 
 std::string in_erlang_quotes(std::string_view text, char quote) {
   std::string out(1, quote);
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (c == quote || c == '\\') out += '\\';
-    out += byte < ' ' || c == '\x7f' ? fmt::format("\\{:03o}", byte) : std::string(1, c);
+  while (!text.empty()) {
+    const std::size_t bytes = control_character_bytes(text);
+    if (text.front() == quote || text.front() == '\\') out += '\\';
+    if (bytes == 0) out += text.front();
+    for (const char c : text.substr(0, bytes)) out += fmt::format("\\{:03o}", static_cast<unsigned char>(c));
+    text.remove_prefix(std::max<std::size_t>(bytes, 1));
   }
   return out += quote;
 }

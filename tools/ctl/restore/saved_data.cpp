@@ -12,8 +12,8 @@
 #include <variant>
 
 #include <charconv>
-#include <fstream>
 #include <set>
+#include <sstream>
 #include "base/text/utf8.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/storage/contents.hpp"
@@ -21,6 +21,7 @@
 #include "manage/protocol/names.hpp"
 #include "persist/disk/backup.hpp"
 #include "persist/disk/disk_file.hpp"
+#include "persist/disk/guarded_open.hpp"
 #include "persist/disk/read_only_folder.hpp"
 #include "persist/store/file_store.hpp"
 #include "shard/backup/backup_definitions.hpp"
@@ -30,10 +31,15 @@
 namespace warren::ctl {
 namespace {
 
-// Empty if there is no such file.
+// Empty if the file cannot be read.
+std::istringstream read_small_file(const std::string& path) {
+  constexpr std::size_t kBytesMax = 256 << 20;
+  return std::istringstream(persist::read_guarded(path, kBytesMax).value_or(""));
+}
+
 std::set<std::string> read_line_set(const std::string& path) {
   std::set<std::string> lines;
-  std::ifstream file(path);
+  std::istringstream file = read_small_file(path);
   for (std::string line; std::getline(file, line);) lines.insert(line);
   return lines;
 }
@@ -71,7 +77,7 @@ bool visit_messages(QueueId queue, const broker::QueueContents& contents, persis
 
 SavedIdentity read_saved_identity(const std::string& directory) {
   SavedIdentity identity;
-  std::ifstream file(directory + "/node");
+  std::istringstream file = read_small_file(directory + "/node");
   for (std::string line; std::getline(file, line);) {
     const std::string key = line.substr(0, line.find(' '));
     const std::string value = line.substr(std::min(key.size() + 1, line.size()));
@@ -83,13 +89,13 @@ SavedIdentity read_saved_identity(const std::string& directory) {
 }
 
 bool is_in_use(const std::string& directory) {
-  const persist::FileDescriptor lock(::open((directory + "/lock").c_str(), O_RDONLY | O_CLOEXEC));
+  const persist::FileDescriptor lock(persist::open_guarded(directory + "/lock", O_RDONLY));
   return lock.is_open() && ::flock(lock.number(), LOCK_SH | LOCK_NB) != 0;
 }
 
 struct SavedData::State {
   explicit State(const std::string& directory)
-      : lock(::open((directory + "/lock").c_str(), O_RDONLY | O_CLOEXEC)), store_folder(directory + "/store") {}
+      : lock(persist::open_guarded(directory + "/lock", O_RDONLY)), store_folder(directory + "/store") {}
 
   // The queue or its partitions.
   std::vector<QueueId> parts_of(const std::string& vhost, std::string_view name) const {

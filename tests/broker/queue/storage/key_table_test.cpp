@@ -90,4 +90,27 @@ TEST_CASE("an eviction reports how long its keys were remembered") {
   CHECK(table.evictions().last_at_s == 77);
 }
 
+TEST_CASE("a search passes the keys that have left, and tells transient from persistent ones") {
+  KeyTable table(true);
+  std::vector<DeduplicationKey> keys;
+  for (Position position = 1; position <= 40; ++position) {
+    keys.push_back(key_at(position, position <= 8 ? 1 : static_cast<std::uint8_t>(position), false));
+    keys.back().is_persistent = position <= 2;
+  }
+  table.add(keys);
+  const auto found = [&](bool must_be_persistent) {
+    const DeduplicationKey* key = table.find(digest_named(1), must_be_persistent, 0);
+    return key == nullptr ? 0 : key->position;
+  };
+  CHECK(found(false) == 8);
+  CHECK(found(true) == 2);
+  table.on_removed(5, 8);
+  CHECK(found(false) == 4);
+  table.on_removed(9, 40);
+  CHECK(found(false) == 4);
+  table.on_removed(2, 4);
+  CHECK(found(false) == 1);
+  table.check_invariants();
+}
+
 }  // namespace warren::broker::key_table_test

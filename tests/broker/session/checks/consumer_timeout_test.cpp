@@ -34,7 +34,7 @@ struct TimeoutFixture : SessionFixture {
     unacked.add({.tag = tag, .queue = ref, .position = 1, .delivered_ms = 1000, .consumer = {}});
   }
   std::int64_t overdue_for_ms(Instant now, std::int64_t of_node_ms) {
-    return overdue_limit_ms(unacked, catalog, of_node_ms, now);
+    return session::AckDeadlines(catalog, of_node_ms, now).overdue_limit_ms(unacked);
   }
 
   session::UnackedDeliveries unacked;

@@ -53,7 +53,7 @@ TEST_CASE_FIXTURE(PlanFixture, "the user guest with its known password ends up o
   CHECK(copied("permissions") == "[]");
 }
 
-TEST_CASE_FIXTURE(PlanFixture, "a pilot copies one vhost and its users, and deletes no user") {
+TEST_CASE_FIXTURE(PlanFixture, "a pilot copies one vhost and its users, and does not leave them open to guest") {
   warren = with_guest({}, "guest");
   rabbit.definitions = definitions_in(R"({"vhosts":[{"name":"a"},{"name":"b"}],"users":[{"name":"u"},{"name":"v"}],
       "permissions":[{"vhost":"a","user":"u"},{"vhost":"b","user":"v"}],"global_parameters":[{"name":"p"}],
@@ -63,7 +63,7 @@ TEST_CASE_FIXTURE(PlanFixture, "a pilot copies one vhost and its users, and dele
   CHECK(copied("users") == R"([{"name":"u"}])");
   CHECK(copied("exchanges") == R"([{"vhost":"a","name":"x"}])");
   CHECK(copied("global_parameters") == "[]");
-  CHECK_FALSE(plan().deletes_default_user);
+  CHECK(plan().deletes_default_user);
 }
 
 TEST_CASE_FIXTURE(PlanFixture, "a limit of the vhost or of the user leaves a migration one connection") {
@@ -132,6 +132,17 @@ TEST_CASE_FIXTURE(PlanFixture, "each vhost keeps the default queue type that it 
   const JsonList vhosts = list_of(plan().definitions, "vhosts");
   CHECK(text_of(fields_of(vhosts.at(0)), "default_queue_type") == "classic");
   CHECK(text_of(fields_of(vhosts.at(1)), "default_queue_type") == "quorum");
+}
+
+TEST_CASE_FIXTURE(PlanFixture, "a deduplicating queue whose cache arguments would become a window is named") {
+  const JsonMap deduplicating{{"x-message-deduplication", true}};
+  rabbit.queues.emplace_back(JsonMap{{"vhost", "/"}, {"name", "plain"}, {"arguments", deduplicating}});
+  CHECK_FALSE(finds("x-cache-ttl"));
+  rabbit.queues.emplace_back(JsonMap{{"vhost", "/"},
+                                     {"name", "jobs"},
+                                     {"arguments", deduplicating},
+                                     {"effective_policy_definition", JsonMap{{"x-cache-ttl", 5}}}});
+  CHECK(finds("x-cache-ttl"));
 }
 
 }  // namespace warren::ctl::plan_test

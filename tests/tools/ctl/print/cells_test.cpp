@@ -18,7 +18,7 @@ TEST_CASE("cells are written as rabbitmqctl writes them") {
 }
 
 TEST_CASE("a name cannot break the table or the terminal") {
-  CHECK(cell("a\tb\nc\rd\x1b[1m") == "a\\tb\\nc\\rd\\033[1m");
+  CHECK(cell("a\tb\nc\rd\x1b[1m") == "a\\tb\\nc\\rd\\x1b[1m");
 }
 
 TEST_CASE("width counts characters, not bytes") {

@@ -1,0 +1,38 @@
+// Keeps the logouts from the management UI that the cluster has not committed yet, as during an outage.
+#pragma once
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "base/time.hpp"
+
+namespace warren::server {
+
+class NodeAdmin;
+
+// This node refuses the cookies of these logins at once. It proposes their end again until the catalog has it, so that
+// the other nodes follow. A user has at most one login per second, and each is kept only until it would expire. Lives
+// on the thread of the NodeAdmin.
+class PendingLogouts {
+ public:
+  // Requires: the arguments outlive this object.
+  PendingLogouts(NodeAdmin& admin, boost::asio::io_context& context) : admin_(admin), timer_(context) {}
+
+  // `end_s`: identifies the login; see LoginCookies::Content.
+  void add(std::string user, WallSeconds end_s);
+  bool contains(const std::string& user, WallSeconds end_s) const { return logins_.contains({user, end_s}); }
+
+ private:
+  void retry_later();
+  void retry();
+
+  NodeAdmin& admin_;
+  std::set<std::pair<std::string, WallSeconds>> logins_;
+  boost::asio::steady_timer timer_;
+  bool is_retrying_ = false;  // the timer runs, or a proposal is unanswered
+};
+
+}  // namespace warren::server
