@@ -48,7 +48,10 @@ std::uint64_t raise_descriptor_limit() {
 std::size_t strangers_max() {
   // Far more than the clients of one proxy have in their handshakes when they all reconnect.
   constexpr std::uint64_t kMost = 16'384;
-  return static_cast<std::size_t>(std::clamp<std::uint64_t>(raise_descriptor_limit() / 4, 1, kMost));
+  // With a low limit, the clients that reconnect at once may need most of the descriptors.
+  const std::uint64_t limit = raise_descriptor_limit();
+  const std::uint64_t for_clients = limit - reserved_descriptors(limit);
+  return static_cast<std::size_t>(std::clamp<std::uint64_t>(for_clients - for_clients / 4, 1, kMost));
 }
 
 void reserve_descriptors() {

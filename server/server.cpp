@@ -241,10 +241,13 @@ ProcessControl Server::process_control() {
   process.sync_latency_us = [this] { return disk_->monitor().status().sync_us; };
   process.findings = [this] {
     const auto on_disk = read_settings_();
+    const access::LoginRules& rules = settings_.session.logins;
+    std::set<std::string> loopback_users = rules.loopback_users;
+    if (rules.guest_reach == access::GuestReach::loopback) loopback_users.insert("guest");
     return manage::ProcessFindings{
         .logged = log_writer_.problems(),
         .configuration_error = on_disk ? check_changed_tls(*on_disk, settings_) : on_disk.error(),
-        .loopback_users = settings_.session.logins.loopback_users,
+        .loopback_users = std::move(loopback_users),
         .secrets = secret_status(),
         .login_risks = logins_->risks()};
   };

@@ -286,7 +286,7 @@ void Planner::plan_upstream(Plan plan, const JsonMap& entry, const ParameterDefi
         "administrator";
   auto* upstream = std::get_if<Upstream>(&plan.definition);
   if (upstream != nullptr) {
-    restrict_sources(*upstream, vhost_name_, chooser, catalog_);
+    restrict_sources(*upstream, chooser, catalog_);
     if (upstream->sources.front().is_relayed) plan.version = broker::hash_text(chooser, plan.version);
   }
   if (upstream != nullptr) plan.key.source = plan.key.kind == LinkKind::queue ? upstream->queue : upstream->exchange;

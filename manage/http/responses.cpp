@@ -148,7 +148,11 @@ HttpResponse respond_found_list(const ApiRequest& request, const AdminResult& re
 }
 
 HttpResponse respond_own_list(const ApiRequest& request, const AdminResult& result) {
-  if (is_of_other_user(request, result)) return not_authorised(kNotAuthorisedForObject);
+  // An empty list for another name would tell who is connected.
+  const bool names_other_user = request.path.contains("user") && text_of(request.path, "user") != request.caller.user;
+  if ((names_other_user && request.caller.vhosts && !request.caller.sees_all_clients) ||
+      is_of_other_user(request, result))
+    return not_authorised(kNotAuthorisedForObject);
   return respond_plain_list(request, result);
 }
 

@@ -14,6 +14,7 @@
 #include <filesystem>
 #include <fstream>
 #include <memory>
+#include <sstream>
 
 #include "persist/disk/guarded_open.hpp"
 
@@ -106,7 +107,8 @@ std::vector<std::string> recorded_data_directories(const std::string& directory)
 }
 
 std::optional<std::int64_t> read_pid(const std::string& path) {
-  std::ifstream file(path);
+  constexpr std::size_t kBytesMax = 64;
+  std::istringstream file(persist::read_guarded(path, kBytesMax).value_or(""));
   std::int64_t pid = 0;
   if (!(file >> pid) || pid <= 0) return std::nullopt;
   return pid;

@@ -82,18 +82,35 @@ Result<broker::PolicyDefinition, AdminError> read_policy(PolicyKind kind, const 
 
 AdminError no_such_policy() { return {"Parameter does not exist", kUnavailable, "no_such_policy", {}}; }
 
+// Whether the policy passes messages to or from an exchange that the policy does not name, or under another key.
+bool redirects_messages(const broker::PolicyDefinition& policy) {
+  const bool federates_exchanges =
+      !broker::federation_key(policy).empty() && broker::applies_to_exchanges(policy.apply_to);
+  return federates_exchanges || policy.definition.find("alternate-exchange") != nullptr ||
+         policy.definition.find("dead-letter-routing-key") != nullptr;
+}
+
 // A policy forwards messages with any routing key, which would bypass the user's topic permissions.
 std::optional<AdminError> check_topics(const broker::PolicyDefinition& policy, const std::string& vhost_name,
                                        const AdminContext& context) {
   const access::Principal& user = *context.user->principal();
   if (!user.has_catalog_permissions() || user.has_tag(context.catalog, "administrator")) return std::nullopt;
-  const VhostId vhost = context.catalog.find_vhost(vhost_name)->id;
-  for (const std::string_view key : {"dead-letter-exchange", "alternate-exchange"}) {
-    const amqp::Value* exchange = policy.definition.find(key);
-    if (exchange != nullptr &&
-        access::restricts_topics(context.catalog, vhost, user.account(), *exchange->text(), access::Permission::write))
-      return AdminError{fmt::format("write access to all topics in {} refused for user '{}'",
-                                    broker::describe_exchange(*exchange->text(), vhost_name), user.name()),
+  const broker::VhostRecord& vhost = *context.catalog.tenants().vhost(vhost_name);
+  const auto of_user = vhost.topic_permissions.find(user.account());
+  if (of_user == vhost.topic_permissions.end()) return std::nullopt;
+  const amqp::Value* dead_letter_exchange = policy.definition.find("dead-letter-exchange");
+  for (const auto& entry : of_user->second) {
+    const std::string& exchange = entry.first;
+    const auto restricts = [&](access::Permission right) {
+      return access::restricts_topics(context.catalog, vhost.definition.id, user.account(), exchange, right);
+    };
+    const bool may_write =
+        redirects_messages(policy) || (dead_letter_exchange != nullptr && *dead_letter_exchange->text() == exchange);
+    if ((may_write && restricts(access::Permission::write)) ||
+        (redirects_messages(policy) && restricts(access::Permission::read)))
+      return AdminError{fmt::format("this policy could bypass the topic permissions of user '{}' for {}; ask an "
+                                    "administrator to set it",
+                                    user.name(), broker::describe_exchange(exchange, vhost_name)),
                         kUnavailable,
                         "not_authorised",
                         {}};

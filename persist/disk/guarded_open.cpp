@@ -55,7 +55,13 @@ std::optional<std::string> read_guarded(const std::string& path, std::size_t byt
   return bytes;
 }
 
+bool may_be_planted_symlink(const std::string& path) {
+  std::error_code ignored;
+  return ::geteuid() == 0 && std::filesystem::is_symlink(path, ignored) && !is_symlink_of_root(path);
+}
+
 std::string describe_open_error(int number) {
+  if (number == ELOOP) return "it is a symbolic link";
   return number == EPERM ? "it is not a regular file, or has other hard links" : std::strerror(number);
 }
 

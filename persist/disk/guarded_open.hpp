@@ -19,6 +19,9 @@ FileDescriptor open_guarded(const std::string& path, int flags, mode_t mode = 0)
 // Returns at most `bytes_max` bytes from the beginning of such a file. None after an error, which is in errno.
 std::optional<std::string> read_guarded(const std::string& path, std::size_t bytes_max);
 
+// Whether this process is root, and the path is a symlink that root has not created. For directories.
+bool may_be_planted_symlink(const std::string& path);
+
 // Describes an error of these functions.
 std::string describe_open_error(int number);
 

@@ -1,6 +1,7 @@
 #include "persist/disk/read_only_folder.hpp"
 
 #include <fcntl.h>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -19,7 +20,8 @@ IoError read_only_error() { return {IoErrorKind::failed, "this directory is read
 Result<std::unique_ptr<File>, IoError> ReadOnlyFolder::open(std::string_view name) {
   const std::string path = path_ + "/" + std::string(name);
   FileDescriptor file = open_guarded(path, O_RDONLY);
-  if (!file.is_open()) return errno_error("open", path, errno);
+  if (!file.is_open())
+    return IoError{IoErrorKind::failed, fmt::format("cannot open {}: {}", path, describe_open_error(errno))};
   return std::unique_ptr<File>(std::make_unique<DiskFile>(path, std::move(file)));
 }
 

@@ -229,7 +229,9 @@ manage::HttpResponse ApiHandler::login_refusal(HttpAuth login) {
   if (login == HttpAuth::refused) return *call_->refusal;
   if (login == HttpAuth::not_local)
     return logged(manage::not_authorised("User can only log in via localhost"),
-                  "the user can only log in via localhost (loopback_users)");
+                  caller_.origin.is_forwarded
+                      ? "the user can only log in via localhost, and a proxy has forwarded this request"
+                      : "the user can only log in via localhost (loopback_users)");
   if (login == HttpAuth::busy) return try_again("too many logins are waiting for authentication");
   if (login == HttpAuth::throttled) {
     connection_.close_after_response();

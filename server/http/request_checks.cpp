@@ -1,6 +1,7 @@
 #include "server/http/request_checks.hpp"
 
 #include <algorithm>
+#include <boost/algorithm/string/predicate.hpp>
 #include <boost/asio/ip/address.hpp>
 #include <boost/beast/core/string.hpp>
 #include <string>
@@ -82,13 +83,11 @@ bool names_own_host(const RequestHeader& request, const HttpListenerSettings& se
 }
 
 bool is_forwarded(const RequestHeader& request) {
-  constexpr std::string_view kPrefix = "x-forwarded-";
-  constexpr std::string_view kNames[] = {
-      "forwarded", "via", "x-real-ip", "x-client-ip", "true-client-ip", "cf-connecting-ip", "x-envoy-external-address"};
+  constexpr std::string_view kParts[] = {"forwarded", "client-ip", "real-ip", "connecting-ip", "external-address"};
   return std::ranges::any_of(request, [&](const auto& field) {
     const std::string_view name = field.name_string();
-    return iequals(name.substr(0, kPrefix.size()), kPrefix) ||
-           std::ranges::any_of(kNames, [name](std::string_view one) { return iequals(name, one); });
+    const auto is_in_name = [name](std::string_view part) { return boost::algorithm::icontains(name, part); };
+    return iequals(name, "via") || std::ranges::any_of(kParts, is_in_name);
   });
 }
 

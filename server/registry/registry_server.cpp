@@ -40,7 +40,7 @@ RegistryServer::RegistryServer(const RegistryListenerSettings& settings, std::st
       submit_(std::move(submit)),
       shared_{settings.http, std::move(node_host), std::move(check_login), std::move(run_admin_task)},
       descriptors_(raise_descriptor_limit()),
-      strangers_max_(std::min(kStrangersMax, strangers_max())) {
+      strangers_max_(std::min(kStrangersMax, strangers_max() / 4 + 1)) {
   shared_.submit = [this](registry::Input input) { this->submit(std::move(input)); };
   shared_.on_closed = [this](registry::ClientGone gone) { on_closed(gone); };
   shared_.on_output_held = [this](std::ptrdiff_t bytes) { on_output_held(bytes); };

@@ -107,6 +107,9 @@ void SessionHost::on(ClientConnected& input) {
 void SessionHost::evict_stranger() {
   const SessionId id(strangers_.first_to_evict());
   SessionEntry& entry = *find(id);
+  context_.log.push_back({fmt::format("closing a connection from {}, because too many have not logged in yet",
+                                      entry.session.session_state().client.address),
+                          LogLevel::warning});
   forget_stranger(id, entry);
   touch(id, entry);
   entry.session.abort();

@@ -212,12 +212,11 @@ std::string policy_author_for(const access::Principal& user, const broker::Catal
   return is_restricted_user(author, catalog) ? author : std::string();
 }
 
-void restrict_sources(Upstream& upstream, std::string_view vhost, std::string_view user,
-                      const broker::Catalog& catalog) {
+void restrict_sources(Upstream& upstream, std::string_view user, const broker::Catalog& catalog) {
   if (!is_restricted_user(user, catalog)) return;
   for (Uri& source : upstream.sources) {
     source.is_relayed = true;
-    if (source.is_local() && source.vhost != vhost) source.user = user;
+    if (source.is_local()) source.user = user;
   }
 }
 

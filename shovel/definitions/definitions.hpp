@@ -103,10 +103,9 @@ std::string withhold_privileges(LinkSettings& link);
 
 // Returns the author of a federation policy that this user sets; empty for an administrator.
 std::string policy_author_for(const access::Principal& user, const broker::Catalog& catalog);
-// `user` has chosen what is federated from this upstream in `vhost`, by a policy or an upstream set. Unless that is an
-// administrator, the link reads other vhosts of this cluster with that user's permissions, and is no local client.
-void restrict_sources(Upstream& upstream, std::string_view vhost, std::string_view user,
-                      const broker::Catalog& catalog);
+// `user` has chosen what is federated from this upstream, by a policy or an upstream set. Unless that is an
+// administrator, the link reads from this cluster with that user's permissions, and is no local client.
+void restrict_sources(Upstream& upstream, std::string_view user, const broker::Catalog& catalog);
 
 // Checks the value, and its author's access to local vhosts, and gives the command an id from `random`. Returns an
 // error text; empty: none. Requires: is_link_component().

@@ -10,6 +10,7 @@ systemctl start warren
 rabbitmqctl status
 systemctl is-enabled warren
 [ "$(stat -c %U "/proc/$(systemctl show -P MainPID warren)")" = warren ]
+[ "$(stat -c '%a %G' /etc/warren/warren.conf)" = '640 warren' ]
 zgrep redrive /usr/share/man/man8/rabbitmqctl.8.gz
 bash -n /usr/share/bash-completion/completions/rabbitmqctl
 grep autocomplete /usr/share/zsh/vendor-completions/_warrenctl /usr/share/fish/vendor_completions.d/rabbitmqctl.fish

@@ -141,16 +141,18 @@ MethodError check_forwarding(MethodContext& ctx, Permission right, std::string_v
                              std::optional<std::string_view> key) {
   const SessionState& session = ctx.session;
   const Exchange* existing = ctx.step.catalog.find_exchange(session.vhost, exchange);
-  if (existing != nullptr && existing->type_info->name != kTopicType) return {};
   // A backend cannot be asked about all keys, so it is asked about the one that stands for them in a binding.
   const Access wanted = access_to(session, Resource::topic, right, exchange, key.value_or("#"));
   if (!session.rights.user()->has_catalog_permissions())
-    return existing == nullptr ? MethodError() : check_permission(ctx, wanted);
+    return existing != nullptr && existing->type_info->name == kTopicType ? check_permission(ctx, wanted)
+                                                                          : MethodError();
+  // The present type does not matter here, because the exchange may be declared again as a topic exchange.
   if (key) return check_permission(ctx, wanted);
   if (!access::restricts_topics(ctx.step.catalog, session.vhost, session.account(), exchange, right)) return {};
-  return method_error(amqp::ReplyCode::access_refused,
-                      fmt::format("{} access to all topics in {} refused for user '{}'", name_of(right),
-                                  describe_exchange(exchange, session.vhost_name), session.user()));
+  return method_error(
+      amqp::ReplyCode::access_refused,
+      fmt::format("{} access to all topics in {} refused for user '{}', which forwarding with any routing key needs",
+                  name_of(right), describe_exchange(exchange, session.vhost_name), session.user()));
 }
 
 MethodError check_extra_keys(MethodContext& ctx, const Exchange& exchange, PublishExtras& extras) {

@@ -62,7 +62,8 @@ tls:
   clients: false
   # Serve the HTTP API and the management UI over HTTPS on port 15671, instead of HTTP on 15672.
   http: false
-  # Use TLS for inter-node traffic. Changing this in an existing cluster requires restarting all pods at the same time.
+  # Require certificates for inter-node traffic, which is encrypted in any case. Changing this in an existing cluster
+  # requires restarting all pods at the same time.
   betweenNodes: false
 
 definitions:

@@ -113,7 +113,7 @@ def nested(tag, depth):
 
 @pytest.mark.target_only
 def test_deeply_nested_headers_affect_no_other_connection(broker):
-    """Deeply nested headers are delivered unchanged or close the connection, and do not affect other connections."""
+    """Deeply nested headers are delivered unchanged or refused, and do not affect other connections."""
     for tag in (b"F", b"A"):
         for depth in (100, 5000, 20000):
             headers = struct.pack(">H", 0x2000) + codec.longstr(nested(tag, depth))
@@ -130,6 +130,8 @@ def expect_unchanged_or_closed(connection, headers):
         frame = connection.read_frame()
         if frame.channel == 0:
             assert methods.decode(frame.payload).reply_code in (501, 541)
+        elif methods.decode(frame.payload).name == "channel.close":
+            assert "deeper than the limit" in methods.decode(frame.payload).reply_text
         else:
             assert connection.read_frame().payload[12:] == headers
     except Closed:

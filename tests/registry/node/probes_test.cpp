@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include <map>
+
 #include "tests/registry/rig.hpp"
 
 namespace warren::registry::testing {
@@ -30,6 +32,22 @@ TEST_CASE("the number of open probes is bounded") {
   for (std::uint16_t port = 0; port <= Probes::kOpenMax; ++port) rig.apply(registration(port, Lifetime::persistent));
   rig.pass(2 * Probes::kProbeEach_ms);
   CHECK(rig.take<Probe>().size() == Probes::kOpenMax);
+}
+
+TEST_CASE("a vhost with many instances leaves the others an equal share of the probes") {
+  Rig rig;
+  rig.view.runs_probes = true;
+  for (const char* vhost : {"/", "other"})
+    for (std::uint16_t port = 0; port < Probes::kOpenMax; ++port) {
+      Register instance = registration(port, Lifetime::persistent);
+      instance.registration.service.vhost = vhost;
+      rig.apply(instance);
+    }
+  rig.pass(2 * Probes::kProbeEach_ms);
+  std::map<std::string, std::size_t> counts;
+  for (const Probe& probe : rig.take<Probe>()) ++counts[probe.vhost];
+  CHECK(counts["/"] == Probes::kOpenMax / 2);
+  CHECK(counts["other"] == Probes::kOpenMax / 2);
 }
 
 }  // namespace warren::registry::testing

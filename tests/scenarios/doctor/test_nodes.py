@@ -3,6 +3,7 @@
 import contextlib
 import shutil
 
+from tests.support.amqp.expectations import Failure
 from tests.support.certificates import Authority
 from tests.support.cluster import SHORT_WAIT
 from tests.support.doctor import KEPT, find, follow, healthy, problems, repair, with_messages
@@ -232,7 +233,10 @@ def test_used_up_descriptors_are_freed(cluster):
     a = cluster.node("a")
     a.prefix = ("prlimit", "--nofile=256")
     with_messages([a.start()])
-    leaked = [a.dial() for _ in range(256)]
+    leaked = []
+    with contextlib.suppress(Failure, ConnectionError):
+        while len(leaked) < 256:
+            leaked.append(a.connect())
     repair(a, "descriptor_limit", by_hand=lambda: [one.close_socket() for one in leaked])
 
 

@@ -156,6 +156,17 @@ def test_slow_password_hashes_work_everywhere(cluster):
     assert Api(api.node, "guest:new").get("users/guest")["hashing_algorithm"] == PBKDF2
 
 
+def test_metrics_show_logins_that_wait_for_a_slow_hash(cluster):
+    api = single(cluster, f"password_hashing_module = {PBKDF2}\n")
+    api.node.ctl("add_user", "a", "a")
+    with contextlib.ExitStack() as sockets:
+        for number in range(15):
+            login = base64.b64encode(f"a:guess{number}".encode()).decode()
+            client = sockets.enter_context(socket.create_connection((api.host, api.node.http_port)))
+            client.sendall(f"GET /api/whoami HTTP/1.1\r\nHost: h\r\nAuthorization: Basic {login}\r\n\r\n".encode())
+        wait_for(lambda: metric(api.node, "rabbitmq_password_hashes_waiting") > 0)
+
+
 def test_too_many_or_too_long_tags_are_refused(cluster):
     api = single(cluster)
     for tags in ["management"] * 65, ["t" * 256]:

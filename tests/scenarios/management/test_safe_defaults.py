@@ -6,6 +6,7 @@ import os
 import pathlib
 import resource
 import socket
+import ssl
 import struct
 import subprocess
 import time
@@ -16,9 +17,11 @@ from tests.support.amqp.connection import PROTOCOL_HEADER
 from tests.support.amqp.expectations import Timeout
 from tests.support.amqp.frames import frame_bytes, method_bytes, plain_response
 from tests.support.api import EVERYTHING, Api, single
+from tests.support.certificates import Authority
 from tests.support.clients import confirming
 from tests.support.operated import operated
 from tests.support.paths import BUILD
+from tests.support.ports import free_port
 from tests.support.tenant.bystander import heap_bytes
 from tests.support.waiting import wait_for
 
@@ -42,7 +45,7 @@ def nested(depth):
     return {"n": nested(depth - 1)} if depth > 1 else {}
 
 
-@pytest.mark.parametrize("header", ["X-Forwarded-For", "Forwarded", "X-Real-IP", "Via", "x-forwarded-proto"])
+@pytest.mark.parametrize("header", ["X-Forwarded-For", "Forwarded", "X-Real-IP", "Via", "X-Original-Forwarded-For"])
 def test_forwarded_request_is_not_local(cluster, header):
     """guest cannot log in through a proxy on the node's host, although other users can."""
     admin = single(cluster)
@@ -138,8 +141,14 @@ def test_topic_permissions_cover_forwarding(cluster):
     ]
     for number, (method, arguments) in enumerate(refused, 1):
         connection.channel(number).expect_refusal(method, 403, **arguments)
-    for key in ("dead-letter-exchange", "alternate-exchange"):
-        api.put("policies/%2F/p", {"pattern": ".", "definition": {key: "amq.topic"}}, status=401)
+    for definition in (
+        {"dead-letter-exchange": "amq.topic"},
+        {"dead-letter-routing-key": "bob"},
+        {"alternate-exchange": "amq.fanout"},
+        {"federation-upstream-set": "all"},
+    ):
+        api.put("policies/%2F/p", {"pattern": ".", "definition": definition}, status=401)
+    api.put("policies/%2F/p", {"pattern": "^other$", "definition": {"dead-letter-exchange": "amq.fanout"}})
     channel = connection.channel(99)
     channel.queue(queue="q", arguments=dead | {"x-dead-letter-routing-key": "ann.dead"})
     channel.call("exchange.bind", source="amq.topic", destination="amq.fanout", routing_key="ann.#")
@@ -168,6 +177,12 @@ def test_stranger_cannot_stop_a_waiting_node(cluster):
     for node in (a, b, c):
         node.kill()
     a.launch().await_operators()
+
+    def accepts_peers():  # the control socket opens first
+        with socket.socket() as probe:
+            return probe.connect_ex(("127.0.0.1", a.cluster_port)) == 0
+
+    wait_for(accepts_peers)
 
     def record(number, value):
         return struct.pack(">BI", number, len(value)) + value
@@ -201,6 +216,58 @@ def test_idle_sockets_keep_nobody_out(cluster, port):
         early.settimeout(5)
         early.sendall(PROTOCOL_HEADER)
         assert early.recv(100), "the node answers"
+
+
+@pytest.mark.parametrize("kind", ["listeners.ssl.default", "prometheus.tcp.port", "management.tcp.port"])
+def test_idle_sockets_keep_nobody_out_of_other_ports(cluster, kind):
+    """A new client is served at once, although another address has more idle sockets than the node has descriptors."""
+    port, (certificate, key) = free_port(), Authority(cluster).certify("server")
+    settings = (f"{kind} = {port}", f"ssl_options.certfile = {certificate}", f"ssl_options.keyfile = {key}")
+    node = cluster.node("a", *cluster.configured(*settings))
+    node.prefix = ("prlimit", "--nofile=400:400")
+    node.start()
+    with contextlib.ExitStack() as sockets:
+        for _ in range(500):
+            sockets.enter_context(socket.create_connection(("127.0.0.1", port), source_address=("127.0.0.9", 0)))
+        client = sockets.enter_context(socket.create_connection(("127.0.0.1", port), timeout=5))
+        if "ssl" in kind:
+            context = ssl.create_default_context()
+            context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+            client = sockets.enter_context(context.wrap_socket(client))
+        client.sendall(PROTOCOL_HEADER if "ssl" in kind else b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n")
+        assert client.recv(100), "the node answers"
+
+
+def test_clients_that_reconnect_together_are_not_evicted(cluster):
+    """With a low limit of descriptors, half of them may be in their handshakes at once."""
+    node = cluster.node("a")
+    node.prefix = ("prlimit", "--nofile=1024:1024")
+    node.start()
+    with contextlib.ExitStack() as sockets:
+        clients = [sockets.enter_context(socket.create_connection(("127.0.0.1", node.port), 5)) for _ in range(450)]
+        for client in clients:
+            client.sendall(PROTOCOL_HEADER)
+        assert all(client.recv(100) for client in clients)
+
+
+def test_http_headers_are_limited_to_16_kib(cluster):
+    admin = single(cluster)
+    admin.send("GET", "whoami", status=200, padding="x" * (16 * 1024 - 500))
+    admin.send("GET", "whoami", status=431, padding="x" * (16 * 1024))
+
+
+def test_connections_of_another_name_are_refused_even_if_there_are_none(cluster):
+    """The status does not tell a management user who is connected."""
+    api = single(cluster).user("ann", "management")
+    api.get("connections/username/nobody", 401)
+    assert api.get("connections/username/ann") == []
+
+
+def test_data_and_backups_are_closed_to_other_unix_users(cluster):
+    node = cluster.node("a").start()
+    node.ctl("backup", str(cluster.folder / "backup"))
+    assert {path.stat().st_mode & 0o027 for path in (node.folder / "data").rglob("*")} == {0}
+    assert (cluster.folder / "backup").stat().st_mode & 0o077 == 0
 
 
 def test_input_behind_a_delayed_login_is_bounded(cluster):
@@ -300,6 +367,31 @@ def test_root_uses_no_planted_file(cluster, name, plant):
     result = subprocess.run(command, env=node.environment, capture_output=True, timeout=20, check=False)
     assert (result.returncode == 0) == (name == "lock"), result.stderr
     assert (victim.read_text(), victim.stat().st_mode & 0o777) == ("private", 0o600)
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+@pytest.mark.parametrize("name", ["store", "journal"])
+def test_root_reads_no_linked_folder(cluster, name):
+    """An offline forget_cluster_node as root does not follow a symlink of the node's user."""
+    a, b = cluster.form("disc", "disc")
+    b.stop()
+    a.stop()
+    planted = a.folder / "data" / name
+    planted.symlink_to(planted.rename(cluster.folder / "elsewhere"))
+    os.lchown(planted, 1, 1)
+    command = [BUILD / "warrenctl", "forget_cluster_node", "--offline", "--data-dir", planted.parent, b.name]
+    result = subprocess.run(command, env=a.environment, capture_output=True, text=True, timeout=20, check=False)
+    assert "is a symbolic link" in result.stderr
+
+
+def test_password_of_a_new_user_leaves_the_process_list(cluster):
+    (node,) = operated(cluster, ("rabbit",))
+    node.freeze()
+    command = [BUILD / "warrenctl", "-n", node.name, "add_user", "ann", "a-private-password"]
+    with subprocess.Popen(command, env=node.environment) as process:
+        listed = pathlib.Path(f"/proc/{process.pid}/cmdline")
+        wait_for(lambda: b"add_user" in (words := listed.read_bytes()) and b"private" not in words)
+        process.kill()
 
 
 def test_reply_address_of_an_absent_shard_is_not_found(cluster):

@@ -166,12 +166,13 @@ void World::reset_abandoned_nodes() {
   }
 }
 
-// force_boot on a stale node brings back the members that were decommissioned meanwhile. Their disks are gone, so the
-// operator forgets them.
+// force_boot on a stale node, or a restore, brings back the members that were removed meanwhile. Their disks are gone,
+// so the operator forgets them.
 void World::forget_erased_nodes() {
-  if (!elastic_ || !faults_off_ || leader() == nullptr) return;
+  if (!faults_off_ || leader() == nullptr) return;
   Member& at = *members_[leader()->index];
-  if (at.controller()->generation().operator_recoveries == 0 || !pending_requests_.empty()) return;
+  const bool was_forced = elastic_ && at.controller()->generation().operator_recoveries != 0;
+  if (!(was_forced || has_replaced_disk_) || !pending_requests_.empty()) return;
   for (const broker::NodeDefinition& peer : at.controller()->peers()) {
     const auto is_peer = [&](const auto& member) { return member->member && member->identity.self == peer.id; };
     if (peer.incarnation == 0 || peer.running || std::ranges::any_of(members_, is_peer)) continue;

@@ -126,6 +126,9 @@ Result<std::unique_ptr<SavedData>, std::string> SavedData::open(const std::strin
       return fmt::format("cannot read {}: {}", directory, error ? error.message() : "there is no such directory");
     return fmt::format("{} is neither a backup nor a data directory", directory);
   }
+  for (const char* folder : {"/store", "/journal"})
+    if (persist::may_be_planted_symlink(directory + folder))
+      return fmt::format("{}{} is a symbolic link, which root does not follow", directory, folder);
   auto state = std::make_unique<State>(directory);
   if (state->lock.is_open() && ::flock(state->lock.number(), LOCK_SH | LOCK_NB) != 0)
     return fmt::format("a node is running in {}: stop it, or make a copy with 'backup --node-only'", directory);

@@ -154,7 +154,9 @@ void SplitWatch::on_deleted(const Member& member, std::size_t number, const Know
   const Micros since = nodes_[member.index].commits_without_disc_since;
   const bool was_proposed_later =
       known.owned_since > disc_node_up_at_ || (since != kNotYet && sim_.now > since + kCommittedWithin);
-  if (known.is_durable && is_automatic && was_proposed_later && member.serving)
+  // No node can know that the disc node has lost its power before the heartbeats are overdue.
+  const bool has_noticed = !member.controller()->view().is_disc_alive;
+  if (known.is_durable && is_automatic && was_proposed_later && has_noticed && member.serving)
     sim_.fail("without a disc node, no durable queue is deleted as unused", "{} deletes {}", member.identity.name,
               queue.declaration.name);
 }
@@ -198,7 +200,8 @@ void SplitWatch::check_deleted_queues(const Member& member, const shard::Shard& 
                                 !former.generations.contains(deletion.lineage.back());
       const auto ready = former.ready.find(deletion.id);
       if (!is_of_winner || deletion.at >= nodes_[member.index].log_since || ready == former.ready.end()) continue;
-      if (kept[deletion.id] < ready->second)
+      const bool is_restored = shard.catalog().queue(deletion.id) != nullptr;
+      if (!is_restored && kept[deletion.id] < ready->second)
         return sim_.fail("the loser keeps its messages of a queue that the winner has deleted",
                          "{} keeps {} of {} in {}", member.identity.name, kept[deletion.id], ready->second,
                          queue.declaration.name);
@@ -217,10 +220,13 @@ void SplitWatch::check_discarded(const Member& member, ShardIndex index, const b
   if (winner.ids.size() != former.ids.size() || winner.starts.back().revision != former.starts.back().revision ||
       winner.starts.back().is_from_backup || !std::equal(former.ids.begin(), former.ids.end() - 1, winner.ids.begin()))
     return;
+  const bool is_forced = member.controller()->generation().operator_recoveries != 0;
   shard.queues().divergent().for_each([&](const shard::HeldMessages& held) {
     const broker::QueueDefinition& queue = held.queue.definition;
     const bool is_of_this_split = held.queue.last_epoch > former.floor;
     if (held.count == 0 || !is_of_this_split || shard.catalog().queue(queue.ref.id) == nullptr) return;
+    // An operator may have forced a quorum queue to continue on a member that lacked older messages.
+    if (is_forced && queue.has_members()) return;
     if (broker::epoch_of(held.messages.positions().ranges().front().first) <= former.floor)
       sim_.fail("an ordinary split brings back no older message", "{} republishes some of {}", member.identity.name,
                 queue.name);
