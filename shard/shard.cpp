@@ -129,7 +129,10 @@ void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
     resender_.on_peer_lost(node, now_.instant_ms);
     flow_.check_paused_publishers();
   }
-  queues_.dead_letters().begin_step({.allowance_bytes = settings_.storage.job_bytes,
+  // Other commands wait behind the copies of dead letters, so even light lines must not pile those up.
+  constexpr std::size_t kPendingCommandsMax = 8192;
+  const bool is_behind = !is_stopping_ && pending_.queue_commands.size() > kPendingCommandsMax;
+  queues_.dead_letters().begin_step({.allowance_bytes = is_behind ? 0 : settings_.storage.job_bytes,
                                      .is_congested = !is_stopping_ && flow_.is_overwhelmed(),
                                      .is_busy = is_stopping_ ? BusyTargets() : flow_.busy_targets()});
   // A session that ends its step may send messages, and these may give other sessions more to do.

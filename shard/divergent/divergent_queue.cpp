@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/features.hpp"
 #include "base/hash.hpp"
 #include "base/record_tags.hpp"
 #include "base/records.hpp"
@@ -104,9 +105,10 @@ bool is_whole_replica_divergent(const Divergence& found, const broker::QueueDefi
   if (found.was_other_behind() && queue.history->changed_revision > found.other.back().shared_revision()) return true;
   if (found.is_other_from_backup()) return there == nullptr || queue.mirrors_version != 0;
   // A majority confirms for a queue with members, so only its owner is sure to have every message. force_boot may have
-  // made any member the only one.
-  return there != nullptr && there->has_members() && there->history->contested > queue.history->contested &&
-         !there->is_stored_on(self) && !is_founder(queue.owner, found, winner);
+  // made any member the only one. The winner merges the replicas that it still lists, if its level lets it retain them.
+  if (there == nullptr || !there->has_members() || there->history->contested <= queue.history->contested) return false;
+  const bool will_be_merged = there->is_stored_on(self) && winner.feature_level() >= kRetainedCopies.level;
+  return !will_be_merged && !is_founder(queue.owner, found, winner);
 }
 
 std::string encode_record(const DivergentQueue& queue) {

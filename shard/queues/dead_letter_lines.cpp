@@ -119,6 +119,9 @@ void DeadLetterLines::list(Lines::iterator at) {
 void DeadLetterLines::pay(const broker::MessageRef& message, std::int64_t route_units, std::size_t queues) {
   spent_units_ += kLetterUnits + kUnitsPerPropertyByte * std::ssize(message->properties()) + route_units;
   if (queues == 0) return;
+  // Each further queue takes its copy in this step, and may turn it into another dead letter.
+  constexpr std::int64_t kCopyUnits = 300;
+  spent_units_ += kCopyUnits * static_cast<std::int64_t>(queues - 1);
   const bool is_body_shared = message->has_large_body();
   spent_bytes_ += queues * (kCopyOverheadBytes + (is_body_shared ? message->head_bytes() : message->footprint_bytes()));
   if (!is_body_shared || last_body_.lock() == message->large_body()) return;

@@ -191,7 +191,9 @@ MethodError cancel_forbidden_consumers(MethodContext& ctx) {
         access_to(ctx.session, Resource::queue, Permission::read, ctx.step.catalog.queue(consumer.queue.id)->name);
     MethodError refusal = refusal_of(wanted, ctx.session);
     if (!ctx.session.capabilities.consumer_cancel_notify || channel.pending_consumer()) return refusal;
-    log_problem(ctx.session, fmt::format("consumer '{}' was cancelled: {}", consumer.tag, refusal->text), ctx.step);
+    if (!ctx.session.client.internal)
+      ctx.step.log.push_back({fmt::format("consumer '{}' was cancelled: {}", consumer.tag, refusal->text),
+                              LogLevel::warning, LogCategory::channel});
     if (!consumer.first && consumer.handle)
       ctx.send(consumer.queue, Cancel{ctx.session.self, channel.ref, id, consumer.handle});
     cancel_consumer(ctx, id);

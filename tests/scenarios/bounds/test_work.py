@@ -31,6 +31,15 @@ FOUND = {
         delivery_modes=(1, 2),
         burst=2000,
     ),
+    "dead letters for many queues that dead-letter them again": Combination(
+        queues=2000,
+        arguments=DEDUPLICATING | {"x-max-length": 0, "x-dead-letter-exchange": "", "x-dead-letter-routing-key": "dead"},
+        backlog=100,
+        is_dead_backlog=True,
+        has_one_key=False,
+        delivery_modes=(2, 2),
+        has_consumer=True,
+    ),
     "unacked messages from queues with many arguments": Combination(
         queues=2, arguments={"x-queue-type": "classic"}, padding=1000, backlog=75_000, has_consumer=True
     ),

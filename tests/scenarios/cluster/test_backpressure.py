@@ -10,6 +10,7 @@ from tests.support.api import metric
 from tests.support.clients import confirming
 from tests.support.doctor import find
 from tests.support.operated import operated
+from tests.support.tenant.bystander import heap_bytes
 from tests.support.waiting import PATIENCE, wait_for
 
 # With the least share of a vhost, a connection may hold 65,535 deliveries, and a consumer's window has 20,000 more.
@@ -77,3 +78,33 @@ def test_moves_do_not_use_up_a_delivery_limit(cluster):
         a.ctl("transfer_queue", "q", node.name)
         wait_for(lambda node=node: node.queues("--local") == ["q"], what="the queue has moved")
     assert c.queues(columns=("name", "messages")) == [("q", 1)]
+
+
+def test_leaked_channels_are_reported(cluster):
+    """doctor names a vhost whose channels approach their share of the memory."""
+    node = cluster.node("a", *cluster.configured(SMALL_WATERMARK), "--shards", "1").start()
+    while not (findings := find(node, "vhost_channel_memory")):
+        connection = node.connect()
+        connection.send(b"".join(method_bytes(number, "channel.open") for number in range(1, 2001)))
+        for _ in range(2000):
+            assert connection.read_frame().channel != 0, "the connection stays open"
+    assert "vhost '/'" in findings[0]["text"]
+
+
+def test_unread_output_of_a_vhost_is_bounded(cluster):
+    """Connections that do not read their returned messages share one limit, and another vhost is still served."""
+    node = cluster.node("a", *cluster.configured(SMALL_WATERMARK), "--shards", "1").start()
+    node.ctl("add_vhost", "other")
+    node.ctl("set_permissions", "-p", "other", "guest", ".*", ".*", ".*")
+    before = heap_bytes(node)
+    for _ in range(16):
+        channel = node.channel()
+        channel.connection.send_within = 0.5
+        with contextlib.suppress(Timeout):
+            for _ in range(400):
+                channel.publish("nowhere", bytes(100_000), mandatory=True)
+    # The share is 62 MB, and each connection may add 1 MB. A buffer's capacity is up to twice its content.
+    assert heap_bytes(node) - before < 2 * (62 + 16) << 20
+    assert node.ctl_code("check_alarms") == 0
+    other = confirming(node.connect(vhost="other").channel())
+    other.publish_confirmed(other.queue(), b"served")

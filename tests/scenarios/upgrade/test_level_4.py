@@ -2,6 +2,7 @@
 release; delete them together with the support for peers of that version."""
 
 import shutil
+import subprocess
 
 import pytest
 
@@ -26,6 +27,25 @@ def test_an_idle_side_wins_by_its_name_while_the_versions_are_mixed(cluster, upg
         pair.publish(pair.loser, AT_LOSER)
     assert pair.surviving_exchanges() == []
     pair.finish()
+
+
+def test_the_cluster_port_requires_encryption_after_the_upgrade(cluster):
+    """A program of 0.6.0, which cannot encrypt, is served while the versions are mixed, and refused afterwards."""
+    first, last = nodes = mirrored(cluster, "disc", "disc")
+    elsewhere = {"RABBITMQ_DIST_PORT": str(first.cluster_port), "WARREN_RUN_DIR": str(cluster.folder / "no-sockets")}
+    command = [BASELINE / "warrenctl", "-n", first.name, "list_users"]
+
+    def is_served():
+        return subprocess.run(command, env=first.environment | elsewhere, capture_output=True, check=False).returncode == 0
+
+    for node in nodes:
+        assert is_served()
+        node.version = NEXT
+        node.restart()
+        cluster.await_running(*nodes)
+    await_latest_level(last, above=3)
+    await_latest_level(first, above=3)
+    assert not is_served()
 
 
 def test_a_used_side_wins_after_the_upgrade(cluster):
