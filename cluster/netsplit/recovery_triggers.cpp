@@ -154,8 +154,8 @@ bool has_forgotten_entry(const ClusterView& view, raft::LogId committed) {
   return view.identity.kind == broker::NodeKind::disc && lacking + group.majority() > group.voter_count();
 }
 
-// Whether this node has discarded its log for that of another disc node, which it has not received and cannot reach. Its
-// own catalog is older than that log, and may not even show that the other node has ever run.
+// Whether this node has discarded its log for that of another disc node, which it has not received and cannot reach.
+// Its own catalog is older than that log, and may not even show that the other node has ever run.
 bool awaits_absent_founder(const ClusterView& view) {
   const LogGeneration& generation = view.generation;
   if (view.raft.applied != 0 || generation.ancestors.empty() || generation.is_from_ram_node) return false;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/features.hpp"
 #include "base/hash.hpp"
 #include "base/record_tags.hpp"
 #include "base/records.hpp"
@@ -101,14 +100,14 @@ bool is_founder(NodeId node, const Divergence& found, const broker::Catalog& win
 bool is_whole_replica_divergent(const Divergence& found, const broker::QueueDefinition& queue,
                                 const broker::QueueDefinition* there, const broker::Catalog& winner, NodeId self) {
   if (queue.ref.id > found.last_shared_queue) return true;
-  if (there == nullptr && !found.own.empty()) return true;
+  if (there == nullptr && (!found.own.empty() || found.was_other_behind())) return true;
   if (found.was_other_behind() && queue.history->changed_revision > found.other.back().shared_revision()) return true;
   if (found.is_other_from_backup()) return there == nullptr || queue.mirrors_version != 0;
   // A majority confirms for a queue with members, so only its owner is sure to have every message. force_boot may have
-  // made any member the only one. The winner merges the replicas that it still lists, if its level lets it retain them.
+  // made any member the only one. The others then join again, which overwrites their replicas.
   if (there == nullptr || !there->has_members() || there->history->contested <= queue.history->contested) return false;
-  const bool will_be_merged = there->is_stored_on(self) && winner.feature_level() >= kRetainedCopies.level;
-  return !will_be_merged && !is_founder(queue.owner, found, winner);
+  const bool will_be_compared = there->is_stored_on(self) && !contains(there->group->joining, self);
+  return !will_be_compared && !is_founder(queue.owner, found, winner);
 }
 
 std::string encode_record(const DivergentQueue& queue) {

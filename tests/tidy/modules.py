@@ -53,6 +53,7 @@ PURE_LIBRARIES = {
     "base/text/url": "boost/url/",
 }
 PURE_LIBRARIES["broker/definitions/slots"] = "boost/crc.hpp"
+PURE_LIBRARIES["broker/access/private_address"] = "arpa/inet.h"  # only to parse addresses
 PURE_LIBRARIES["persist/crc32c"] = "isa-l/"
 PURE_LIBRARIES |= {"registry/model": "openssl/", "broker/access/login_token": "openssl/"}
 PURE_LIBRARIES |= {"registry/nacos/payload": "protozero/", "registry/nacos/grpc_streams": "nghttp2/"}

@@ -61,6 +61,13 @@ void publish_buffered(MethodContext& ctx, BufferedPublish publish) {
   keep_provisional(ctx, std::move(*publish.provisional));
 }
 
+// Queues may take messages with long properties more slowly than a commit sends them, and the commands of other clients
+// would wait behind those.
+bool must_wait_for_queues(const MethodContext& ctx, const BufferedPublish& next) {
+  constexpr std::size_t kWaitingCommandsMax = 32;
+  return ctx.step.queue_commands.size() > kWaitingCommandsMax && property_units(*next.message) != 0;
+}
+
 // Returns false if some are left for the next turn.
 bool send_buffered_acks(MethodContext& ctx) {
   Ring<BufferedAck>& acks = ctx.channel.transaction->acks;
@@ -91,7 +98,9 @@ MethodError on(MethodContext& ctx, const amqp::TxCommit&) {
 MethodError resume_commit(MethodContext& ctx) {
   ChannelTransaction& transaction = *ctx.channel.transaction;
   const WorkBudget& work = ctx.step.work;
-  while (!transaction.publishes.empty() && !work.spent()) publish_buffered(ctx, transaction.publishes.pop_front());
+  const bool waits = !transaction.publishes.empty() && must_wait_for_queues(ctx, transaction.publishes.front());
+  while (!waits && !transaction.publishes.empty() && !work.spent())
+    publish_buffered(ctx, transaction.publishes.pop_front());
   if (!transaction.publishes.empty() || (!transaction.defers_acks && !send_buffered_acks(ctx))) {
     ctx.await_turn(ChannelWait::commit_rest);
     return {};

@@ -40,6 +40,13 @@ FOUND = {
         delivery_modes=(2, 2),
         has_consumer=True,
     ),
+    "a transaction with large headers": Combination(
+        queues=2,
+        arguments=DEDUPLICATING | {"x-max-length": 0, "x-dead-letter-exchange": "", "x-dead-letter-routing-key": "dead"},
+        burst=400,
+        burst_headers=("texts", "x-received-from"),
+        is_transactional=True,
+    ),
     "unacked messages from queues with many arguments": Combination(
         queues=2, arguments={"x-queue-type": "classic"}, padding=1000, backlog=75_000, has_consumer=True
     ),

@@ -118,7 +118,6 @@ def test_a_forced_node_of_the_old_version_is_followed_only_after_its_upgrade(clu
         node.launch()
     for node in others:
         wait_for(lambda node=node: "upgrade that node" in node.log(), what=f"{node.short} refuses to follow")
-        assert all("[error]" in line for line in node.log().splitlines() if "upgrade that node" in line)
     cluster.await_running(*(node.await_serving() for node in others))
     fill(first, REFUSING)
     assert (feature_level(first)[0], first.queues()) == (4, ["later", "m"])

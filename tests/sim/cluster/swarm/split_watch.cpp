@@ -142,7 +142,8 @@ void SplitWatch::on_deleted(const Member& member, std::size_t number, const Know
   Deletion deletion{known.id, sim_.now, generations.ids};
   for (const auto& other : members_) {
     const std::uint64_t side = other->up() ? generation_of(other->shard->catalog()) : 0;
-    if (side == 0 || generations.contains(side)) continue;
+    // A node that has conceded may already be installing a snapshot in which the queue still exists.
+    if (side == 0 || generations.contains(side) || generations.contains(other->controller()->generation().id)) continue;
     if (const broker::QueueDefinition* there = find_queue(other->shard->catalog(), queue.declaration.name))
       broker::for_each_partition(other->shard->catalog(), *there, [&](const broker::QueueDefinition& one) {
         deletion.held_elsewhere[side].merge(messages_in_memory(*other, one));
