@@ -159,7 +159,8 @@ def test_any_majority_has_all_messages_after_a_crash(cluster):
 
 
 def test_force_boot_lets_one_member_serve(cluster):
-    """After force_boot the only remaining member serves its copy, and the others join it when they return."""
+    """After force_boot the only remaining member serves its copy. The others join it when they return, and republish
+    theirs as flagged copies, because it may lack confirmed messages."""
     a, b, c = declared_quorum(three(cluster))
     fill(a, OLD)
     await_equal_copies(a, 3)  # a confirm does not show that c has the message
@@ -175,4 +176,6 @@ def test_force_boot_lets_one_member_serve(cluster):
     a.start()
     b.start()
     await_members(c, "abc")
-    assert drained(c) == [*OLD, b"new"], "the messages"
+    for node in (a, b):
+        wait_for(lambda node=node: "divergent messages republished" in node.log(), what=f"{node.short} republishes")
+    assert drained(c, skips_flagged_copies=True) == [*OLD, b"new"], "the messages"
