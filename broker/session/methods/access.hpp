@@ -41,9 +41,9 @@ MethodError check_any_queue_permission(MethodContext& ctx, std::string_view queu
 MethodError check_topic_permission(MethodContext& ctx, Permission right, const Exchange& exchange,
                                    std::string_view key);
 
-// For a new definition by which the broker passes messages into this exchange (`write`), or out of it (`read`). Returns
-// 403 if the user's topic permissions do not cover their routing key. `key`: none if it may be any. The exchange need
-// not exist yet.
+// Checks topic permissions for a new dead letter exchange, alternate exchange or exchange binding, which forwards
+// messages into this exchange (`write`) or out of it (`read`). Returns 403 if they do not cover the routing key.
+// Without `key`, they must cover every key. The exchange need not exist yet.
 MethodError check_forwarding(MethodContext& ctx, Permission right, std::string_view exchange,
                              std::optional<std::string_view> key = std::nullopt);
 

@@ -384,6 +384,22 @@ def test_root_reads_no_linked_folder(cluster, name):
     assert "is a symbolic link" in result.stderr
 
 
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+@pytest.mark.parametrize("plant", ["hard link", "symlink", "fifo"])
+def test_offline_forget_uses_no_planted_file(cluster, plant):
+    """An offline forget_cluster_node as root neither changes a linked file nor waits for a FIFO."""
+    a, b = cluster.form("disc", "disc")
+    b.stop()
+    a.stop()
+    victim, planted = cluster.folder / "victim", a.folder / "data" / "force_load"
+    victim.write_text("private")
+    {"hard link": planted.hardlink_to, "symlink": planted.symlink_to, "fifo": lambda _: os.mkfifo(planted)}[plant](victim)
+    command = [BUILD / "warrenctl", "forget_cluster_node", "--offline", "--data-dir", planted.parent, b.name]
+    result = subprocess.run(command, env=a.environment, capture_output=True, text=True, timeout=20, check=False)
+    assert "cannot write" in result.stderr
+    assert victim.read_text() == "private"
+
+
 def test_password_of_a_new_user_leaves_the_process_list(cluster):
     (node,) = operated(cluster, ("rabbit",))
     node.freeze()

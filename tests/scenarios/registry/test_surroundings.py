@@ -1,10 +1,11 @@
 """What scripts and compose files do around a Nacos application, and what keeps namespaces apart."""
 
+import contextlib
 import os
 import socket
 
 from tests.support.registry.http_client import CONFIGS, NAMESPACES, Http
-from tests.support.registry.nodes import add_user, add_vhost, single
+from tests.support.registry.nodes import RegistryNode, add_user, add_vhost, single
 from tests.support.registry.payloads import GROUP
 from tests.support.waiting import wait_for
 
@@ -15,6 +16,18 @@ def test_health_checks_need_no_login(cluster):
     for path in "", "/", "/actuator/health", "/v3/admin/core/state/readiness":
         for method in "GET", "HEAD":
             stranger.call(method, path)
+
+
+def test_idle_sockets_keep_nobody_out(cluster):
+    """A client is served although another address has more idle sockets than the node has descriptors."""
+    node = RegistryNode(cluster, "a")
+    node.prefix = ("prlimit", "--nofile=400:400")
+    node.start()
+    with contextlib.ExitStack() as sockets:
+        for _ in range(500):
+            address = ("127.0.0.1", node.registry_port)
+            sockets.enter_context(socket.create_connection(address, source_address=("127.0.0.9", 0)))
+        Http(node).publish("served", "text")
 
 
 def test_an_administrator_changes_namespaces(cluster):
