@@ -31,9 +31,11 @@ broker::QueueSettings effective_settings(const broker::Catalog& catalog, const b
   return broker::settings_of(queue, policy ? &policy->settings : nullptr);
 }
 
+// A queue without a length limit is never full, so its rejections come from a congested link or a failover.
 Instant retry_delay_ms(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
-  const broker::Overflow overflow = effective_settings(catalog, queue).overflow;
-  return overflow == broker::Overflow::reject_publish_dlx ? kSlowRetry_ms : kRetry_ms;
+  const broker::QueueSettings settings = effective_settings(catalog, queue);
+  const bool may_be_full = settings.max_length || settings.max_length_bytes;
+  return may_be_full && settings.overflow == broker::Overflow::reject_publish_dlx ? kSlowRetry_ms : kRetry_ms;
 }
 
 bool is_deleted_when_unused(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {

@@ -52,7 +52,12 @@ HeldMessages& QueueHost::set_aside(DivergentQueue queue, HostEffects effects) {
   if (std::ranges::any_of(positions.ranges(), [&](const auto& range) { return queue.is_divergent(range.first); })) {
     broker::QueueContents rest = has(id) ? take_contents(id, effects) : mirrors_.take(id);
     divergent = take_divergent(rest, queue);
-    if (rest.storage != nullptr) rest.storage->forget_senders();
+    if (rest.storage != nullptr) {
+      rest.storage->forget_senders();
+      // Recovery leaves empty chunks to be erased. Later, that would erase new chunks of the divergent messages, which
+      // may have the same keys.
+      rest.storage->chunks().take_erased(id, effects.erased_chunks);
+    }
     mirrors_.add(definition, settings, std::move(rest));
   }
   return divergent_.add(std::move(queue), settings, std::move(divergent));

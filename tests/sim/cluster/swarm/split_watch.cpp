@@ -142,8 +142,9 @@ void SplitWatch::on_deleted(const Member& member, std::size_t number, const Know
   Deletion deletion{known.id, sim_.now, generations.ids};
   for (const auto& other : members_) {
     const std::uint64_t side = other->up() ? generation_of(other->shard->catalog()) : 0;
-    // A node that has conceded may already be installing a snapshot in which the queue still exists.
-    if (side == 0 || generations.contains(side) || generations.contains(other->controller()->generation().id)) continue;
+    // For a node that the winner has added again, the split has ended: its snapshot may still contain the queue.
+    const raft::Member* joined = member.controller()->status().configuration.find(other->identity.self);
+    if (side == 0 || generations.contains(side) || (joined != nullptr && !joined->voter)) continue;
     if (const broker::QueueDefinition* there = find_queue(other->shard->catalog(), queue.declaration.name))
       broker::for_each_partition(other->shard->catalog(), *there, [&](const broker::QueueDefinition& one) {
         deletion.held_elsewhere[side].merge(messages_in_memory(*other, one));
