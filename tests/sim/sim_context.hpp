@@ -42,7 +42,11 @@ class SimContext {
     if (with_story_) add(fmt::format("VIOLATION {}: {}", check, violations_.back().text));
   }
 
-  bool failed() const { return !violations_.empty(); }
+  // Ends the simulation without a violation, because it cannot model what must happen next.
+  void abandon() { is_abandoned_ = true; }
+
+  // Whether the simulation must end.
+  bool failed() const { return !violations_.empty() || is_abandoned_; }
   const std::vector<Violation>& violations() const { return violations_; }
   const std::string& story() const { return story_; }
 
@@ -50,6 +54,7 @@ class SimContext {
   void add(const std::string& line) { story_ += fmt::format("{:4}.{:06} {}\n", now / kSecond, now % kSecond, line); }
 
   bool with_story_;
+  bool is_abandoned_ = false;
   std::string story_;
   std::vector<Violation> violations_;
 };

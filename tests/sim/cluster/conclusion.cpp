@@ -141,13 +141,23 @@ bool World::converge_or_recover() {
   std::string why;
   if (converge(&why) || sim_.failed()) return !sim_.failed();
   log_state();
-  if (!has_lost_majority(members_[anchor_]->identity.generation))
+  // A backup in which its node was the only voter leaves nobody who may decide (docs/guides/backups.md).
+  if (!has_lost_majority(members_[anchor_]->identity.generation) && restored_only_voter_ == nullptr)
     return sim_.fail("the cluster converges", "{}", why), false;
   if (!lacks_node_or_disk()) return sim_.fail("a cluster with all its disks needs no operator", "{}", why), false;
   ++checks_.counts["majority lost for good"];
   if (!force_recovery()) return false;
   if (!converge(&why) && !sim_.failed()) sim_.fail("a forced recovery restores the cluster", "{}", why);
   return !sim_.failed();
+}
+
+// A restored node that has served alone stops when it meets a peer with later entries. The operator must then copy its
+// messages with restore_queue, which is not simulated.
+void World::on_fatal_error(const Member& member, const std::string& error) {
+  if (&member != restored_only_voter_) return sim_.fail("nodes decode what is committed", "{}", error);
+  sim_.log("{} stops: {}", member.identity.name, error);
+  ++checks_.counts["restored nodes that stop after serving alone"];
+  sim_.abandon();
 }
 
 // Whether a disk has been replaced or damaged, or any node counts on a member that no longer exists.

@@ -167,7 +167,7 @@ void World::step(Member& member, ShardIndex index, shard::ShardInput input) {
 }
 
 void World::apply_effects(Member& member, ShardIndex index, shard::ShardEffects& effects) {
-  if (!effects.fatal_error.empty()) sim_.fail("nodes decode what is committed", "{}", effects.fatal_error);
+  if (!effects.fatal_error.empty()) on_fatal_error(member, effects.fatal_error);
   member.storage->apply_effects(index, effects, member.threads[index].inputs);
   for (const LogLine& line : effects.log) on_log_line(member, line.text);
   if (effects.peers) {

@@ -327,6 +327,7 @@ class World {
   bool has_converged(std::string* why) const;
   bool converge(std::string* why);
   bool converge_or_recover();
+  void on_fatal_error(const Member& member, const std::string& error);
   bool lacks_node_or_disk() const;
   bool force_recovery();
   void log_state();
@@ -425,7 +426,8 @@ class World {
   bool restarts_healing_nodes_ = false;
   bool is_healing_ = false;  // no more random faults, but still such restarts
   bool faults_off_ = false;
-  bool has_replaced_disk_ = false;  // a node has been restored from a backup
+  bool has_replaced_disk_ = false;               // a node has been restored from a backup
+  const Member* restored_only_voter_ = nullptr;  // that node, if it was the only voter in its backup
 };
 
 }  // namespace warren::sim::multi_node

@@ -120,6 +120,7 @@ void SwarmWork::back_up_or_restore(Member& member) {
   ++shared_.counts["nodes restored from a backup"];
   world_.sim_.log("{} is restored from its backup", restored.identity.name);
   world_.has_replaced_disk_ = true;
+  if (backup_->own_generation != 0) world_.restored_only_voter_ = &restored;
   split_watch_.on_restore(restored);
   restored.storage->expect_damage();
   world_.crash(restored, CrashKind::power, world_.random_duration(kNodeAwayMax));
