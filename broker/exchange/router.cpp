@@ -15,6 +15,13 @@ constexpr std::size_t kLinearSearchMax = 16;
 // An interrupted walk removes duplicate queues beyond this number.
 constexpr std::size_t kDuplicatesMax = 65536;
 
+// The catalog may change before the walk continues. The walk may still have the ids of an earlier route.
+void remember_exchanges(RouteWalk& walk) {
+  walk.exchange_ids.clear();
+  for (const Exchange* exchange : walk.exchanges)
+    walk.exchange_ids.push_back(exchange == nullptr ? ExchangeId() : exchange->definition.id);
+}
+
 }  // namespace
 
 std::optional<std::span<const QueueRef>> Router::route(const Exchange& exchange, std::string_view routing_key,
@@ -115,10 +122,8 @@ std::span<const QueueRef> Router::finish_walk() {
 }
 
 std::unique_ptr<RouteWalk> Router::take_interrupted() {
-  auto walk = std::make_unique<RouteWalk>(std::exchange(walk_, RouteWalk()));
-  for (const Exchange* exchange : walk->exchanges)
-    walk->exchange_ids.push_back(exchange == nullptr ? ExchangeId() : exchange->definition.id);
-  return walk;
+  remember_exchanges(walk_);
+  return std::make_unique<RouteWalk>(std::exchange(walk_, RouteWalk()));
 }
 
 std::optional<std::span<const QueueRef>> Router::resume(RouteWalk& walk, Rng& rng, WorkBudget& work) {
@@ -133,9 +138,7 @@ std::optional<std::span<const QueueRef>> Router::resume(RouteWalk& walk, Rng& rn
     sort_queues();
     walk_.distinct_queues = walk_.queues.size();
   }
-  walk_.exchange_ids.clear();
-  for (const Exchange* exchange : walk_.exchanges)
-    walk_.exchange_ids.push_back(exchange == nullptr ? ExchangeId() : exchange->definition.id);
+  remember_exchanges(walk_);
   std::swap(walk_, walk);
   return {};
 }

@@ -186,6 +186,26 @@ TEST_CASE("a route that takes many steps is the same as one that takes a single 
   }
 }
 
+TEST_CASE("an interrupted route does not continue in the exchanges of an earlier one") {
+  CatalogFixture world;
+  for (const char* name : {"first", "second"}) {
+    world.declare_exchange(name, "topic");
+    world.declare_queue(name);
+    world.bind(name, name, "#.c");
+  }
+  Router router(world.catalog());
+  for (const char* name : {"first", "second"}) {
+    WorkBudget spent;
+    spent.refill(0);
+    auto found = router.route(world.exchange_record(name), "a.b.c", {}, world.rng(), spent);
+    REQUIRE_FALSE(found);
+    const std::unique_ptr<RouteWalk> walk = router.take_interrupted();
+    while (!found) found = router.resume(*walk, world.rng(), spent);
+    REQUIRE(found->size() == 1);
+    CHECK(world.catalog().queue(found->front().id)->name == name);
+  }
+}
+
 TEST_CASE("the work of a match is bounded by words times live nodes, and wildcards in a row are one node each") {
   CatalogFixture world;
   world.declare_exchange("t", "topic");
