@@ -115,6 +115,7 @@ manage_sources = files(
   'queues/queue_metrics.cpp',
   'queues/queue_operations.cpp',
   'queues/queue_rows.cpp',
+  'queues/dead_letter_rules.cpp',
   'queues/queue_rules.cpp',
   'queues/stalled_consumers.cpp',
   'registry/archive_steps.cpp',

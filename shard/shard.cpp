@@ -101,7 +101,7 @@ Shard::Shard(ShardSettings settings)
              .pending = pending_,
              .control = *control_}) {
   // Random, because numbers of a former process must not be used again. Half of the range is left.
-  queues_.dead_letters().publisher().start(address_of(broker::Service::dead_letters), rng_.next() >> 1);
+  queues_.dead_letters().start(address_of(broker::Service::dead_letters), rng_.next() >> 1);
   queues_.suspend(settings_.suspended_queues);
   publishers_.set_limit(settings_.thresholds.history_bytes);
   // Must come before the catalog: new writes follow what the WAL holds.
@@ -129,12 +129,12 @@ void Shard::step(ShardInput input, const Now& now, ShardEffects& effects) {
     resender_.on_peer_lost(node, now_.instant_ms);
     flow_.check_paused_publishers();
   }
-  // Other commands wait behind the copies of dead letters, so even light lines must not pile those up.
+  // Other commands wait behind the copies of dead letters, so those must not pile up.
   constexpr std::size_t kPendingCommandsMax = 8192;
   const bool is_behind = !is_stopping_ && pending_.queue_commands.size() > kPendingCommandsMax;
-  queues_.dead_letters().begin_step({.allowance_bytes = is_behind ? 0 : settings_.storage.job_bytes,
-                                     .is_congested = !is_stopping_ && flow_.is_overwhelmed(),
-                                     .is_busy = is_stopping_ ? BusyTargets() : flow_.busy_targets()});
+  queues_.dead_letters().set_conditions({.is_behind = is_behind,
+                                         .is_congested = !is_stopping_ && flow_.is_overwhelmed(),
+                                         .is_busy = is_stopping_ ? BusyTargets() : flow_.busy_targets()});
   // A session that ends its step may send messages, and these may give other sessions more to do.
   do {
     while (publish_events() || route_all() || control_->run()) {}
@@ -184,10 +184,9 @@ std::vector<WaitingBytes> Shard::waiting_bytes() const {
           {"ending queues", forwarder_.ending().kept_bytes(), ceilings.ending_bytes},
           {"catch-ups", queues_.catch_up_budget().used_bytes(), ceilings.catch_up_bytes},
           {"deferred batches", queues_.mirrors().deferred_bytes(), ceilings.deferred_bytes},
-          {"dead-letter lines", dead.line_bytes(), ceilings.dead_lines_bytes},
-          {"unconfirmed dead letters", dead.publisher().unconfirmed_bytes(), ceilings.dead_unconfirmed_bytes},
-          {"dead letters set aside", dead.publisher().aside_bytes(), ceilings.dead_aside_bytes},
-          {"dead-letter backlogs", dead.backlog_bytes(), ceilings.dead_backlog_bytes}};
+          {"dead letters in flight", dead.in_flight_bytes(), ceilings.dead_in_flight_bytes},
+          {"records of dead messages", dead.record_bytes(), ceilings.dead_record_bytes},
+          {"orphaned dead messages", dead.orphan_bytes(), ceilings.dead_orphan_bytes}};
 }
 
 void Shard::check_invariants() {
@@ -211,7 +210,6 @@ void Shard::on(Tick&) {
   flow_.report_waits();
   sessions_.check_paused_clients();
   store_scheduler_.retry_requests();
-  queues_.dead_letters().publisher().publish_due(now_.instant_ms, pending_.queue_commands);
   while (timers_.next_ms() <= now_.instant_ms) {
     const Timers::TimerEntry timer = timers_.take();
     if (timer.kind == Timers::Kind::queue)
@@ -364,12 +362,13 @@ Instant Shard::deadline() const {
     return now;
   if ((queues_.has_later_work() || !pending_.inbound_replication.empty()) && may_queues_serve()) return now;
   const Instant store_deadline = must_store_wait() ? kNever : store_scheduler_.deadline(now);
-  Instant next = std::min(
-      {timers_.next_ms(), store_deadline, reconciler_.change_deadline(), reconciler_.clocks().deadline(),
-       order_barriers_.deadline(), queues_.dead_letters().publisher().deadline(), shard_sender_.windows().deadline(now),
-       queries_.deadline(now), sessions_.deadline(), resender_.deadline(), queues_.removals().deadline(),
-       repairs_.idle() && queues_.has_open_repairs() ? now_.instant_ms : repairs_.deadline(), scrubber_.deadline(),
-       control_->deadline()});
+  Instant next =
+      std::min({timers_.next_ms(), store_deadline, reconciler_.change_deadline(), reconciler_.clocks().deadline(),
+                order_barriers_.deadline(), shard_sender_.windows().deadline(now), queries_.deadline(now),
+                sessions_.deadline(), resender_.deadline(), queues_.removals().deadline(),
+                repairs_.idle() && queues_.has_open_repairs() ? now_.instant_ms : repairs_.deadline(),
+                scrubber_.deadline(), control_->deadline()});
+  if (may_queues_serve()) next = std::min(next, std::max(now, queues_.dead_letters().deadline()));
   if (!reconciler_.is_changing_generation())
     next = std::min(next, std::max(reconciler_.replay().deadline(), now + kReplayRetry_ms));
   return next;

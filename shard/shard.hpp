@@ -55,7 +55,7 @@ class Shard final : private CatalogFollower {
   bool can_stop(Instant now) const {
     const bool is_stored =
         (!wal_tracker_.has_direct_writes() && store_scheduler_.is_up_to_date()) || store_scheduler_.is_failing();
-    // Dead messages that are waiting to be published may have left their queue already, so stopping would lose them.
+    // Dead messages that are not persistent, or whose queue was deleted, would be lost.
     const bool are_queues_done = !queues_.has_later_work() || !may_queues_serve();
     return sessions_.idle() && !delivery_.interrupted() && are_queues_done && is_stored && control_->has_left(now);
   }

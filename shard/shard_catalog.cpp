@@ -77,7 +77,7 @@ void Shard::execute(const DropPeer& action) {
   order_barriers_.on_peer_reset(node);
   release_barriers();
   queues_.on_peer_reset(node, now_, host_effects(), action.lost.ended);
-  queues_.dead_letters().publisher().on_peer_reset(node, now_.instant_ms);
+  queues_.dead_letters().on_peer_reset(node);
   resender_.on_peer_lost(node, now_.instant_ms);
   sessions_.notify(action.lost);
   // Publishers that waited for that node may continue.
@@ -100,14 +100,14 @@ void Shard::execute(const EndWaits&) {
 
 void Shard::give_up_forwarded(NodeId owner) {
   sessions_.notify(broker::ForwardedPublishesLost{owner});
-  queues_.dead_letters().publisher().on_forwarded_lost(owner, now_.instant_ms);
+  queues_.dead_letters().on_forwarded_lost(owner);
 }
 
 // From now on sessions use the new owners of their queues.
 void Shard::execute(const ChangeOwners& action) {
   const std::vector<broker::OwnerChanged>& moves = action.changes;
-  DeadLetterPublisher& dead_letters = queues_.dead_letters().publisher();
-  if (action.missed) dead_letters.on_owner_changes(moves, true, now_.instant_ms);
+  DeadLetterService& dead_letters = queues_.dead_letters();
+  if (action.missed) dead_letters.on_owner_changes(moves, true);
   // Sessions know only to which node a publish went. So they learn of no move that cannot affect their publishes, or
   // they would reject those that wait for other queues of that node.
   std::vector<broker::OwnerChanged> forwarded;
@@ -122,7 +122,7 @@ void Shard::execute(const ChangeOwners& action) {
   }
   if (!uncertain.empty()) sessions_.notify(broker::MovesMissed{uncertain});
   release_barriers();
-  dead_letters.on_owner_changes(moves, false, now_.instant_ms);
+  dead_letters.on_owner_changes(moves, false);
   for (const broker::OwnerChanged& move : moves) resender_.on_owner_changed(move.queue, now_.instant_ms);
   sessions_.follow_owners(moves, forwarded);
   flow_.check_paused_publishers();

@@ -166,7 +166,7 @@ void Shard::deliver_session_events() {
     if (is_gone) {
       const auto* dead = std::get_if<broker::Delivery>(&addressed.event);
       if (addressed.to.id == broker::kDeadLetterSession && dead != nullptr)
-        queues_.dead_letters().publish(*dead, now_, rng_, host_effects());
+        queues_.dead_letters().on_replicated(*dead);
       else
         broker::reply_undeliverable(addressed.event, addressed.to, pending_.queue_commands);
     } else if (!shard_sender_.is_local(to)) {
@@ -196,8 +196,7 @@ void Shard::deliver_to_service(broker::Service service, const broker::QueueEvent
       return release_barriers();
     case divergent_replay: return reconciler_.replay().on_reply(event, now_.instant_ms);
     case message_jobs: return queries_.messages().on_reply(event);
-    case dead_letters:
-      return queues_.dead_letters().publisher().on_reply(event, now_.instant_ms, pending_.queue_commands);
+    case dead_letters: return queues_.dead_letters().on_reply(event);
   }
 }
 

@@ -31,6 +31,10 @@ std::vector<std::string> dead_letter_keys(const Message& message, const DeadLett
 MessageRef make_dead_letter(const Message& message, std::string_view queue, DeathReason reason,
                             const DeadLetterTarget& target, WallSeconds now_s);
 
+// The work of building a dead letter, in units of WorkBudget. Decoding and encoding the properties takes about 10
+// microseconds, and more for many headers.
+inline std::uint64_t dead_letter_units(const Message& message) { return 1000 + 2 * message.properties().size(); }
+
 // Returns the names of the queues at which a dead letter would close a cycle: the message has died there before, and no
 // client has rejected or published it since. So a client that retries a task by publishing it with its old headers
 // makes no cycle, as in RabbitMQ 4.

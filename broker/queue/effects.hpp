@@ -39,22 +39,17 @@ constexpr RemovalReason removal_reason(DeathReason reason) {
   return kReasons[static_cast<std::size_t>(reason)];
 }
 
-// The session id of the dead-letter service. A queue delivers dead messages to the service on its own shard, so the
-// address needs no node or shard. The channel number encodes the DeathReason. The service acks a message when all
-// target queues have confirmed its dead letter.
+// The session id of the dead-letter service. A queue addresses the service on its own shard, so it needs no node or
+// shard. Its Delivery has no message, and a ticket as its position; see DeadMessages::end_batch().
 inline constexpr SessionId kDeadLetterSession = session_id(Service::dead_letters);
-// Marks a Delivery to kDeadLetterSession as the answer to Queue::recall_dead().
-inline constexpr ConsumerId kRecalledDead{1};
 // The channel on which the dead-letter service publishes at-most-once dead letters, which it never retries. It requests
 // confirms for them only to count the lost ones.
 inline constexpr ChannelRef kAtMostOnceChannel{1, 2};
 
-// A message that the caller publishes to the queue's dead-letter exchange. A message that stays in the queue until its
-// dead letter is confirmed is delivered to kDeadLetterSession instead.
-struct DeadLetter {
+// A publish that a queue with reject-publish-dlx has rejected. The caller dead-letters it at most once.
+struct RejectedPublish {
   MessageRef message;
   QueueId queue;
-  DeathReason reason = DeathReason::rejected;
 };
 
 // A queue's request to be deleted. The queue changes nothing itself: the caller proposes the deletion to the
@@ -78,7 +73,7 @@ enum class Majority : std::uint8_t { not_needed, online, lost };
 // outlive the call. The queue only appends to them.
 struct QueueEffects {
   std::vector<AddressedEvent>& events;
-  std::vector<DeadLetter>& dead_letters;
+  std::vector<RejectedPublish>& rejected_publishes;
   std::vector<DeletionRequest>& deletions;
   // Records for the WAL, in order. Requires: the caller has called begin().
   WalRecordWriter& wal;
@@ -89,23 +84,12 @@ struct QueueEffects {
   // Records for the mirrors, in order; null without mirrors. If set, `events_when_durable` also waits for the in-sync
   // mirrors.
   WalRecordWriter* replication = nullptr;
-  // The shard has too many unconfirmed dead letters, so the queue must not send more.
-  bool dead_letters_full = false;
-  // True if too many dead letters wait in the shard's memory, and this queue's are bound for a node that is far behind.
-  // The queue must then keep even its at-most-once dead letters, because the queue can page them out.
-  bool dead_letters_held = false;
-  // Only for end_batch(): the shard's waiting dead messages use too much memory, and this queue has many of them.
-  bool dead_backlog_full = false;
   Instant is_kept_until = 0;  // the queue must not ask to be deleted as unused before this time
   Majority majority = Majority::not_needed;
   QueuePhase phase = QueuePhase::serving;
   // How long the queue waits for an unresponsive node.
   Instant wait_limit_ms = timeouts::kDefaultWaitLimit_ms;
   FeatureLevel feature_level = kFeatureLevel;  // that the catalog has committed
-  // Set by a queue that has dead letters to send as soon as the shard has room for them.
-  bool has_blocked_dead_letters = false;
-  // Set by end_batch() to the memory that the queue's waiting dead messages use even if they are paged out.
-  std::size_t dead_backlog_bytes = 0;
   // Takes the messages of a purged or deleted queue. Null: the queue frees them within the call.
   DroppedMessages* dropped = nullptr;
   // Counters of the queue and of all queues of the shard. Null: nothing is counted.

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <vector>
@@ -13,6 +14,7 @@
 #include "base/time.hpp"
 #include "broker/counts/counts.hpp"
 #include "broker/queue/browse/ready_visitor.hpp"
+#include "broker/queue/dead/dead_messages.hpp"
 #include "broker/queue/effects.hpp"
 #include "broker/queue/queue_protocol.hpp"
 #include "broker/queue/settings.hpp"
@@ -113,12 +115,11 @@ class Queue {
   // and the members has ended. Requires: end_batch() follows.
   virtual void on_committed(const StreamCommitted&, const Now&) {}
 
-  // Sets aside a dead message that was delivered to kDeadLetterSession and whose target queue does not accept it yet
-  // (see DeadMessages). Returns false if there is no such message. end_batch() must follow.
-  virtual bool set_dead_aside(Position) { return false; }
-  // Delivers a dead message that was set aside once more, with the consumer id kRecalledDead. Returns false if there is
-  // no such message. end_batch() must follow.
-  virtual bool recall_dead(Position) { return false; }
+  // The dead or due messages, for the shard's dead-letter service; null if there are none. The pointer is valid until
+  // end_batch(), take_contents() or on_deleted(). After the service has changed them, end_batch() must follow.
+  virtual DeadMessages* dead_messages() const { return nullptr; }
+  // Moves the dead messages out, so that they outlive the queue. Only on_deleted() may follow.
+  virtual std::unique_ptr<DeadMessages> take_dead_messages() { return nullptr; }
 
   // ---- contents ----
 

@@ -28,6 +28,7 @@ class RouteBasis {
   Absence explain_absence(std::uint64_t generation) const {
     return tag_ == kOnPeer || tag_ == tag_of(generation) ? Absence::deleted_since : Absence::unknown;
   }
+  bool operator==(const RouteBasis&) const = default;
   bool is_known() const { return tag_ != 0; }
 
  private:

@@ -27,6 +27,7 @@ struct ExaminedQueue {
   broker::StatsInterval now;            // 0: no history is kept
   WallSeconds now_s = 0;
   Backlog backlog = {};
+  Instant now_ms = 0;
 };
 
 // Why divergent messages are not being republished.
@@ -49,6 +50,7 @@ void find_queue_problems(const ExaminedQueue& examined, ProblemList& problems);
 // On the owner of each partition; find_queue_problems() calls it.
 void find_partition_problems(const ExaminedQueue& examined, ProblemList& problems);
 // On the owner of a delayed queue; likewise.
+void find_dead_letter_problems(const ExaminedQueue& examined, ProblemList& problems);
 void find_delayed_problems(const ExaminedQueue& examined, ProblemList& problems);
 // On each node with a copy of the queue. `is_candidate`: the node is its owner, and has not won the election yet.
 void find_copy_problems(const broker::Catalog& catalog, const broker::QueueDefinition& queue, std::string_view node,

@@ -236,9 +236,9 @@ std::optional<std::uint64_t> partitions(const QueueListing& listing) {
   return first->partitioning->count;
 }
 
-// Only quorum queues have it.
+// RabbitMQ reports it only for quorum queues. Streams have no dead letters.
 std::optional<std::uint64_t> unconfirmed_dead(const QueueListing& listing) {
-  if (listing.definition.type != broker::QueueType::quorum) return {};
+  if (listing.definition.type == broker::QueueType::stream) return {};
   return count<&broker::QueueStats::unconfirmed_dead>(listing);
 }
 

@@ -19,6 +19,10 @@ double deduplication_value(const QueueListing& queue) {
   return has_value ? static_cast<double>(kGet(*queue.stats->deduplication)) : kNoSample;
 }
 
+double dead_letters_held(const QueueListing& queue) {
+  return queue.stats == nullptr ? kNoSample : static_cast<double>(queue.stats->unconfirmed_dead);
+}
+
 }  // namespace
 
 std::span<const Metric> queue_traffic_metrics() {
@@ -45,6 +49,8 @@ std::span<const Metric> queue_traffic_metrics() {
        object, queue_count<&MessageCounts::get_empty>, message_counter<&MessageCounts::get_empty>},
       {"channel_queue_exchange_metrics", "queue_messages_published_total", counter, "Messages routed to the queue",
        object, queue_count<&MessageCounts::publish>, message_counter<&MessageCounts::routed>},
+      {"queue_dead_letter_metrics", "queue_dead_letters", gauge,
+       "Dead messages that the queue holds until their target queues accept them", object, dead_letters_held},
       {"queue_deduplication_metrics", "queue_duplicates_dropped_total", counter, "Publishes dropped as duplicates",
        object, deduplication_value<duplicates_of>, queue_host_counter<&broker::QueueHostCounts::duplicates>},
       {"queue_deduplication_metrics", "queue_deduplication_keys", gauge, "Deduplication keys that the queue remembers",

@@ -319,6 +319,7 @@ void find_unmerged_copies(const ExaminedQueue& examined, ProblemList& problems) 
 
 void find_queue_problems(const ExaminedQueue& examined, ProblemList& problems) {
   find_unmerged_copies(examined, problems);
+  find_dead_letter_problems(examined, problems);
   if (examined.definition.is_delayed()) return find_delayed_problems(examined, problems);
   QueueRules rules(examined, problems);
   rules.examine_mirrors();

@@ -69,7 +69,7 @@ interface Queue extends Declared, Depth {
   type: string; members?: string[]; online?: string[]; first_offset?: number; committed_offset?: number;
   message_bytes?: number; consumer_capacity?: number; copies_wanted?: number; copies_missing?: number;
   oldest_message_age_s?: number | null; time_to_empty_s?: number | null; time_to_full_s?: number | null;
-  duplicates_dropped?: number; deduplication_keys?: number; deduplication_keys_evicted?: number;
+  messages_dlx?: number; duplicates_dropped?: number; deduplication_keys?: number; deduplication_keys_evicted?: number;
 }
 interface Unacked { age_ms: number; delivery_tag: number; consumer_tag: string; channel_name: string; connection_name: string; user: string }
 interface QueueMember { node: string; role: string; membership: string; state: string; partition?: number }

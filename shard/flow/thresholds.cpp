@@ -17,7 +17,7 @@ void fit(Bytes& threshold, std::size_t part, std::size_t floor) {
 
 std::size_t Thresholds::message_bytes() const {
   const auto in_transit = static_cast<std::size_t>(resender_bytes() + gate_bytes() + barrier_bytes());
-  const std::size_t dead = dead_lines_bytes + dead_unconfirmed_bytes + dead_aside_bytes + dead_backlog_bytes;
+  const std::size_t dead = dead_in_flight_bytes + dead_record_bytes + dead_orphan_bytes;
   return ready_bytes + unacked_bytes + incomplete_bytes + unsynced_bytes + catch_up_bytes + deferred_bytes +
          in_transit + dead;
 }
@@ -43,10 +43,9 @@ Thresholds divide_memory(const Thresholds& ceilings, const NodeMemory& memory) {
   fit(result.window_bytes, fixed_share / 80, 4 * kMiB);
   fit(result.provisional_bytes, fixed_share / 16, 4 * kMiB);
   fit(result.ending_bytes, fixed_share / 16, 4 * kMiB);
-  fit(result.dead_lines_bytes, fixed_share / 32, 4 * kMiB);
-  fit(result.dead_unconfirmed_bytes, fixed_share / 64, 4 * kMiB);
-  fit(result.dead_aside_bytes, fixed_share / 32, 2 * kMiB);
-  fit(result.dead_backlog_bytes, fixed_share / 64, 2 * kMiB);
+  fit(result.dead_in_flight_bytes, fixed_share / 32, 4 * kMiB);
+  fit(result.dead_record_bytes, fixed_share / 32, 4 * kMiB);
+  fit(result.dead_orphan_bytes, fixed_share / 32, 4 * kMiB);
   fit(result.vhost_channel_bytes, fixed_share / 4, 16 * kMiB);
   fit(result.key_bytes, fixed_share / 4, kMiB);
   fit(result.history_bytes, watermark / 16, 0);

@@ -56,12 +56,10 @@ struct Thresholds {
 
   // ---- dead letters ----
 
-  std::size_t dead_lines_bytes = 64 << 20;        // all messages in DeadLetterLines; see its is_full()
-  std::size_t dead_light_line_bytes = 64 << 10;   // a line up to this size advances even while the shard is congested
-  std::size_t dead_held_line_bytes = 8 << 20;     // one line that waits for a busy queue; see its has_room()
-  std::size_t dead_unconfirmed_bytes = 64 << 20;  // published dead letters that the DeadLetterPublisher keeps in memory
-  std::size_t dead_aside_bytes = 64 << 20;        // the records of dead messages that are set aside, without bodies
-  std::size_t dead_backlog_bytes = 64 << 20;      // the records of dead messages that their queues have not sent yet
+  // docs/internals/dead-letters.md says what happens beyond each of these three.
+  std::size_t dead_in_flight_bytes = 64 << 20;        // dead letters that are published and not confirmed
+  std::size_t dead_record_bytes = 64 << 20;           // what dead messages take even if they are paged out
+  std::size_t dead_orphan_bytes = 64 << 20;           // dead messages without a queue that wait for a stuck target
   std::int64_t route_units = WorkBudget::kStepUnits;  // work for one attempt to route a dead letter
   // Work per step for routing events and replayed histories; see InternalPublisher.
   std::int64_t internal_publish_units() const { return 4 * route_units; }

@@ -11,16 +11,23 @@ LocalQueue::LocalQueue(const broker::QueueDefinition& definition, const broker::
       queue(broker::queue_type_info(definition.type).make(definition.ref, settings, now)),
       paged(queue->messages()),
       has_members(settings.has_members),
+      vhost(definition.vhost),
+      is_delayed(definition.is_delayed()),
       is_exclusive(definition.exclusive()),
       is_durable(settings.durable) {
-  set_dead_letter_target(definition, settings.dead_letter);
+  set_dead_letter_settings(definition, settings);
 }
 
-void LocalQueue::set_dead_letter_target(const broker::QueueDefinition& definition,
-                                        const std::optional<broker::DeadLetterTarget>& target) {
-  dead_letters =
-      target ? std::make_shared<const DeadLetterSource>(DeadLetterSource{definition.vhost, definition.name, *target})
-             : nullptr;
+void LocalQueue::set_dead_letter_settings(const broker::QueueDefinition& definition,
+                                          const broker::QueueSettings& settings) {
+  if (!settings.dead_letter && dead_letters == nullptr) return;
+  // Messages that have died before a policy takes the exchange away still go there.
+  DeadLetterSettings next = settings.dead_letter
+                                ? DeadLetterSettings{definition.name, *settings.dead_letter,
+                                                     settings.durable && !settings.dead_letters_at_most_once}
+                                : *dead_letters;
+  next.target.is_mandatory &= settings.dead_letter.has_value();
+  dead_letters = std::make_shared<const DeadLetterSettings>(std::move(next));
 }
 
 void LocalQueue::load(broker::QueueContents contents, Epoch contested) {

@@ -16,7 +16,7 @@
 #include "mirror/election.hpp"
 #include "mirror/replicator.hpp"
 #include "mirror/verification.hpp"
-#include "shard/queues/dead_letter_source.hpp"
+#include "shard/dead_letters/dead_letter_settings.hpp"
 
 namespace warren::shard {
 
@@ -42,8 +42,7 @@ struct Candidate {
 
 struct LocalQueue {
   LocalQueue(const broker::QueueDefinition& definition, const broker::QueueSettings& settings, const Now& now);
-  void set_dead_letter_target(const broker::QueueDefinition& definition,
-                              const std::optional<broker::DeadLetterTarget>& target);
+  void set_dead_letter_settings(const broker::QueueDefinition& definition, const broker::QueueSettings& settings);
   // Loads recovered or inherited contents into the queue. For `contested`, see EpochHistory.
   void load(broker::QueueContents contents, Epoch contested);
 
@@ -69,9 +68,9 @@ struct LocalQueue {
   QueueRef ref;
   std::unique_ptr<broker::Queue> queue;
   broker::PagedMessages paged;
-  broker::PolicyList::EffectivePolicyPtr policy;         // null: none
-  std::shared_ptr<const DeadLetterSource> dead_letters;  // null: dead messages are dropped
-  std::unique_ptr<mirror::Replicator> replicator;        // null: it has no mirrors
+  broker::PolicyList::EffectivePolicyPtr policy;           // null: none
+  std::shared_ptr<const DeadLetterSettings> dead_letters;  // null: dead messages are dropped
+  std::unique_ptr<mirror::Replicator> replicator;          // null: it has no mirrors
   // An epoch may begin with an election. Afterwards the owner releases the queue's retained replicas, if it has any.
   // Neither pointer is null.
   std::variant<std::monostate, std::unique_ptr<Candidate>, std::unique_ptr<mirror::CopyRelease>> stage;
@@ -95,6 +94,8 @@ struct LocalQueue {
   bool has_lost_mirror = false;  // its last mirror was complete, and the policy still wants one
   bool has_members;
   // Copied from the definition, because the catalog no longer contains it when the queue's deletion is processed.
+  VhostId vhost;
+  bool is_delayed;
   bool is_exclusive;
   bool is_durable;  // the queue writes to the WAL
 };

@@ -161,7 +161,7 @@ void QueueHost::apply_policy(LocalQueue& hosted, const Now& now, HostEffects eff
   const broker::QueueSettings settings = hosted_settings(catalog_, storage_, *definition, policy.get());
   hosted.policy = std::move(policy);
   // Messages that leave now already go to the new dead-letter exchange.
-  hosted.set_dead_letter_target(*definition, settings.dead_letter);
+  hosted.set_dead_letter_settings(*definition, settings);
   broker::QueueEffects out = queue_effects(hosted, effects);
   hosted.queue->apply_settings(settings, now, out);
   if (hosted.replicator != nullptr) update_replicator(hosted, *definition, effects);
@@ -172,8 +172,9 @@ void QueueHost::on_deleted(QueueId id, HostEffects effects) {
   elections_.forget_promotion(id);
   mirrors_.drop(id, effects.of_mirrors(), divergent_.reserved(id));
   const OpenQueue hosted = open(id, effects);
+  const bool had_messages = hosted && has_messages(hosted->paged.messages);
   const broker::QueueStats stats = hosted ? hosted->queue->stats() : broker::QueueStats();
-  const std::uint64_t messages = stats.ready + stats.unacked;
+  const std::uint64_t messages = hosted ? stats.ready + stats.unacked - dead_letters_.adopt(*hosted) : 0;
   const bool is_proposed_here = deletions_.contains(id);
   const broker::DeletionCause cause = deletions_.on_deleted(id, messages);
   if (!hosted) return;
@@ -182,14 +183,11 @@ void QueueHost::on_deleted(QueueId id, HostEffects effects) {
   removals_.record(reason_of_deletion(ends_with_connection ? broker::DeletionCause::auto_delete : cause), id, messages);
   // If the deletion is discarded with its generation, the queue returns with the same id. A restart must not find these
   // messages then.
-  if (const broker::QueueMessages& contents = hosted->paged.messages; hosted->is_durable && has_messages(contents))
-    effects.wal.removed_below(id, contents.meta().next_position, divergent_.reserved(id));
+  if (hosted->is_durable && had_messages)
+    effects.wal.removed_below(id, hosted->paged.messages.meta().next_position, divergent_.reserved(id));
   if (hosted->is_durable && hosted->copy.stamp.epoch) effects.wal.stamp(id, broker::kDroppedCopy);
   broker::QueueEffects out = hosted.last_effects();
-  // The dead messages that the queue gives up now are part of that count.
-  const std::size_t dead_letters = dead_letters_.at_most_once().size();
   hosted->queue->on_deleted(out);
-  dead_letters_.at_most_once().resize(dead_letters);
   if (hosted->replicator != nullptr) hosted->replicator->release_all(effects.session_events);
   erase(*hosted, effects);
 }
@@ -241,7 +239,7 @@ void QueueHost::erase(LocalQueue& hosted, const HostEffects& effects) {
   paging_.lists().remove(hosted.paged);
   statistics_.remove(hosted.traffic.get());
   sizes_.set(hosted.ref.id, hosted.counted_bytes, 0);
-  dead_letters_.on_source_left(hosted.ref.id);
+  dead_letters_.on_queue_left(hosted.ref.id);
   last_found_ = nullptr;
   queues_.erase(hosted.ref.id);
 }
@@ -276,14 +274,12 @@ broker::QueueEffects QueueHost::queue_effects(LocalQueue& hosted, const HostEffe
   const CommitPath commit = hosted.replicator == nullptr ? through_wal(effects) : through_mirrors(*hosted.replicator);
   const broker::Majority majority = majority_state(catalog_, hosted);
   return {.events = commit.events,
-          .dead_letters = dead_letters_.at_most_once(),
+          .rejected_publishes = dead_letters_.rejected_publishes(),
           .deletions = deletion_requests_,
           .wal = effects.wal,
           .events_when_durable = commit.confirms,
           .erased_chunks = effects.erased_chunks,
           .replication = commit.mirror_records,
-          .dead_letters_full = hosted.dead_letters != nullptr && dead_letters_.is_full(hosted.dead_letters->vhost),
-          .dead_letters_held = dead_letters_.is_held(hosted),
           .is_kept_until = hosted.is_durable && !hosted.is_exclusive ? catalog_.standing().keeps_queues_until : 0,
           .majority = hosted.candidate() != nullptr ? broker::Majority::lost : majority,
           .phase = phase_of(hosted, majority),
@@ -385,12 +381,11 @@ void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
     const broker::OwnerProposals proposals(effects.proposals);
     out.proposals = &proposals;
     if (hosted->has_members) out.running_nodes = running_nodes();
-    out.dead_backlog_full = dead_letters_.is_backlog_full(id);
     hosted->queue->end_batch(now, out);
     if (!deletion_requests_.empty()) start_deletions(effects);
     update_gate(*hosted, now, effects);
     statistics_.end_call(hosted->traffic, *hosted->queue);
-    dead_letters_.on_batch_ended(*hosted, out);
+    dead_letters_.on_batch_ended(*hosted, phase_of(*hosted, out.majority));
     finish_replication(*hosted, out.majority, now, effects);
     if (transfers_.contains(id)) {
       transfers_.step(hosted->ref, hosted->replicator.get(), now, proposals);
@@ -406,10 +401,8 @@ void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
   for (const QueueId id : elections_.take_merging()) apply_merge_batch(id, now, effects);
   mirrors_.send_acks(effects.of_mirrors());
   made_persistent_ = {};
-  for (const DeadLetterService::Resumed& resumed : dead_letters_.end_batch(now, rng, effects)) {
-    if (resumed.may_read) may_need_chunks_.push_back(resumed.queue);
-    if (LocalQueue* hosted = find(resumed.queue)) mark_dirty(*hosted);
-  }
+  for (const QueueId id : dead_letters_.run(rng, effects))
+    if (LocalQueue* hosted = find(id)) mark_dirty(*hosted);
 }
 
 void QueueHost::tick(QueueId id, const Now& now, HostEffects effects) {
@@ -484,7 +477,6 @@ void QueueHost::check_invariants() const {
   mirrors_.check_invariants();
   transfers_.check_invariants();
   gate_.check_invariants();
-  dead_letters_.check_invariants();
   std::size_t in_transfer = 0;
   std::size_t elections = 0;
   queues_.for_each([&](QueueId id, const std::unique_ptr<LocalQueue>& hosted) {

@@ -26,9 +26,9 @@
 #include "mirror/owner_transfers.hpp"
 #include "mirror/replicator.hpp"
 #include "mirror/verification.hpp"
+#include "shard/dead_letters/dead_letter_service.hpp"
 #include "shard/divergent/divergent_messages.hpp"
 #include "shard/flow/thresholds.hpp"
-#include "shard/queues/dead_letter_service.hpp"
 #include "shard/queues/host_effects.hpp"
 #include "shard/queues/local_queue.hpp"
 #include "shard/queues/queue_deletions.hpp"
@@ -75,11 +75,12 @@ class QueueHost {
         deferred_consumers_(deferred_consumers),
         removals_(catalog),
         gate_(wait_limit_ms, removals_, thresholds),
-        dead_letters_(catalog, router, queues_, deletions_, removals_, thresholds),
+        dead_letters_(catalog, router, queues_, removals_, thresholds),
         statistics_(catalog) {}
 
   // Must be called at the start of a step of the shard. `interval`: 0 if no history is kept.
   void begin_step(broker::StatsInterval interval, const Now& now) {
+    dead_letters_.begin_step(now);
     statistics_.begin_step(interval, queues_.size(), now.instant_ms);
     sweep_.work().refill();
     streams_.work.refill(WorkBudget::kStepUnits / 2);
@@ -261,8 +262,8 @@ class QueueHost {
   // See MirrorHost::set_paging_behind().
   void pace_catch_ups(bool is_paging_behind) { mirrors_.set_paging_behind(is_paging_behind); }
   // Requests the chunks that will soon be needed by the queues that have had input since the last call. Chunks that are
-  // needed only for dead-lettering are not read while paging is behind or the queue's earlier dead messages are still
-  // waiting, because they would fill the memory of the target queues.
+  // needed only for dead-lettering are not read while paging is behind, because they would fill the memory of the
+  // target queues.
   void request_chunks(std::vector<broker::ChunkRequest>& loads, bool paging_is_behind = false);
   // The messages of the queue or mirror here; null: neither is.
   const broker::QueueMessages* messages_of(QueueId id) const {

@@ -174,10 +174,7 @@ std::uint32_t QueueHost::on_chunk_loaded(const ChunkReply& read, const Now& now,
   } else if (gate_.admit(phase_of(*hosted), read, now.instant_ms)) {
     broker::QueueEffects out = hosted.begin_input();
     lost = hosted->queue->on_chunk_loaded(read.load.level, read.load.first, read.messages, now, out);
-    if (lost != 0) {
-      removals_.record(broker::RemovalReason::damaged, hosted->ref.id, lost);
-      dead_letters_.publisher().repeat_recalls(hosted->ref.id);
-    }
+    if (lost != 0) removals_.record(broker::RemovalReason::damaged, hosted->ref.id, lost);
     statistics_.end_call(hosted->traffic, *hosted->queue);
   }
   // A publisher may still retry one of the lost messages.

@@ -202,9 +202,9 @@ void ShardQueries::examine_queue(Listing& listing, const broker::Catalog& catalo
   if (queues.has(id)) {
     const broker::Queue& queue = queues.queue(id);
     const manage::Backlog backlog = manage::measure_backlog(queue, queue.stats(), queues.traffic(id), now);
-    manage::find_queue_problems(
-        {catalog, *definition, queue, queues.traffic(id), sessions.counts().interval(), now.wall_s, backlog},
-        listing.problems);
+    manage::find_queue_problems({catalog, *definition, queue, queues.traffic(id), sessions.counts().interval(),
+                                 now.wall_s, backlog, now.instant_ms},
+                                listing.problems);
     if (backlog.is_stalled) listing.stalled.add_queue(id);
     std::map<SessionRef, std::uint64_t> unacked;
     queue.count_unacked(unacked);

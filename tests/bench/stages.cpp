@@ -141,12 +141,12 @@ RoundTimes measure_queue() {
   const QueueRef ref{QueueId(1), Epoch(1)};
   const std::unique_ptr<broker::Queue> queue = broker::queue_type_info(broker::QueueType::classic).make(ref, {}, kNow);
   std::vector<broker::AddressedEvent> events;
-  std::vector<broker::DeadLetter> dead_letters;
+  std::vector<broker::RejectedPublish> rejected_publishes;
   std::vector<broker::DeletionRequest> deletions;
   broker::WalRecordWriter wal_records;
   std::vector<broker::AddressedEvent> durable_events;
   std::vector<broker::ChunkKey> erased_chunks;
-  broker::QueueEffects effects{events, dead_letters, deletions, wal_records, durable_events, erased_chunks};
+  broker::QueueEffects effects{events, rejected_publishes, deletions, wal_records, durable_events, erased_chunks};
   broker::Consume consumer;
   consumer.session = kSession;
   consumer.channel = {1, kChannel};

@@ -71,7 +71,7 @@ broker_tests = files(
   'queue/delayed/delayed_queue_test.cpp',
   'queue/dropped_messages_test.cpp',
   'queue/fifo/dead_lettering_test.cpp',
-  'queue/fifo/dead_messages_test.cpp',
+  'queue/dead/dead_messages_test.cpp',
   'queue/fifo/delivery_order_test.cpp',
   'queue/fifo/fifo_commands_test.cpp',
   'queue/fifo/fifo_messages_test.cpp',

@@ -46,8 +46,8 @@ MirroredQueue::MirroredQueue(bool in_set, bool may_fill)
 }
 
 void MirroredQueue::run(broker::QueueCommand command) {
-  broker::QueueEffects effects{replicator.events(),   dead_letters_,  deletions_,           wal_,
-                               replicator.confirms(), erased_chunks_, &replicator.records()};
+  broker::QueueEffects effects{replicator.events(),   rejected_publishes_, deletions_,           wal_,
+                               replicator.confirms(), erased_chunks_,      &replicator.records()};
   broker::testing::step_one(queue, std::move(command), now, effects);
   queue.end_batch(now, effects);
   end_batch();

@@ -100,7 +100,7 @@ class MirroredQueue {
 
   std::vector<OutboundReplication> outbound_replication_;
   std::vector<broker::ChunkRequest> loads_;
-  std::vector<broker::DeadLetter> dead_letters_;
+  std::vector<broker::RejectedPublish> rejected_publishes_;
   std::vector<broker::DeletionRequest> deletions_;
   broker::WalRecordWriter wal_;
   std::vector<broker::ChunkKey> erased_chunks_;

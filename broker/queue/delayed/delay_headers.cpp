@@ -14,8 +14,6 @@ constexpr std::string_view kDelayHeader = "x-delay";
 constexpr std::string_view kRetryQueueHeader = "x-delay-retry-queues";
 constexpr std::string_view kRetryDelayHeader = "x-delay-retry";
 constexpr std::int64_t kDelayMax_ms = std::numeric_limits<std::uint32_t>::max();
-constexpr std::int64_t kRetryDelayMin_ms = 1000;
-constexpr std::int64_t kRetryDelayMax_ms = 300'000;
 
 std::int64_t delay_number(const amqp::Value& value) {
   const auto truncated = [](double number) {
@@ -75,7 +73,7 @@ MessageRef with_blind_keys(const Message& message, std::span<const std::string> 
 
 DueMessage make_due(const Message& held) {
   const Delay delay = delay_of(held);
-  DueMessage due{.keys = last_routing_keys(held), .waited_ms = delay.is_retry ? delay.duration_ms : 0};
+  DueMessage due{.keys = last_routing_keys(held)};
   due.message = with_changed_headers(held, [&](amqp::Table& headers) {
     if (!delay.is_retry)
       headers.set(kDelayHeader, negated_delay(*headers.find(kDelayHeader), delay.duration_ms));
@@ -86,15 +84,6 @@ DueMessage make_due(const Message& held) {
       headers.erase(name);
   });
   return due;
-}
-
-MessageRef make_retry(const Message& due, std::span<const QueueId> targets, std::int64_t waited_ms) {
-  amqp::Array ids;
-  for (const QueueId id : targets) ids.emplace_back(static_cast<std::int64_t>(id.value));
-  return with_changed_headers(due, [&](amqp::Table& headers) {
-    headers.set(kRetryQueueHeader, std::move(ids));
-    headers.set(kRetryDelayHeader, std::clamp(2 * waited_ms, kRetryDelayMin_ms, kRetryDelayMax_ms));
-  });
 }
 
 }  // namespace warren::broker

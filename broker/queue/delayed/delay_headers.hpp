@@ -1,7 +1,8 @@
 // Reads and rewrites the headers of a message as it enters, waits in and leaves a delayed queue.
 //
-// A delayed queue holds two kinds of messages. Routing adds only messages with a valid x-delay. All others are retries,
-// which the broker creates for target queues that did not accept a due message; so no client can forge a retry.
+// A delayed queue can hold two kinds of messages. Routing adds only messages with a valid x-delay. All others are
+// retries, which releases up to 0.6 stored for target queues that did not accept a due message; so no client can forge
+// a retry.
 #pragma once
 
 #include <cstddef>
@@ -34,20 +35,7 @@ struct DueMessage {
   MessageRef message = {};             // as the target queues receive it, with x-delay negated
   std::vector<std::string> keys = {};  // the routing keys; never empty
   std::vector<QueueId> only_to = {};   // the target queues of a retry; empty: the exchange routes the message
-  std::int64_t waited_ms = 0;          // for a retry, the delay that has just passed
 };
 DueMessage make_due(const Message& held);
-
-// Returns a retry of `due`, a DueMessage::message, for the queues `targets`. Its delay is twice the previous delay
-// `waited_ms`, within fixed bounds.
-MessageRef make_retry(const Message& due, std::span<const QueueId> targets, std::int64_t waited_ms);
-
-// The bytes that a due message counts against kDueWeightMax and kRefusedWeightMax.
-inline std::size_t due_weight(const Message& message) { return message.footprint_bytes() + 1024; }
-// The limit for the total due_weight() of the messages that one delayed queue has sent and that are not confirmed yet.
-inline constexpr std::size_t kDueWeightMax = 8 << 20;
-// The limit for the total due_weight() of the due messages that one shard keeps in memory because their target queues
-// refuse them. The rest of kDueWeightMax stays available for messages to other queues.
-inline constexpr std::size_t kRefusedWeightMax = kDueWeightMax / 2;
 
 }  // namespace warren::broker

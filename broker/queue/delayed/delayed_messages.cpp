@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "broker/queue/delayed/delay_headers.hpp"
 #include "broker/queue/fifo/cold_ranges.hpp"
 
 namespace warren::broker {
@@ -17,6 +16,11 @@ constexpr std::size_t kDueSoonBytesMax = 12 << 20;
 constexpr std::size_t kDueLoadsMax = 64;
 constexpr std::uint64_t kDueLoadBytesMax = 4 << 20;
 constexpr Instant kOverdueCheck_ms = 250;
+// Due messages that stay in memory for the dead-letter service.
+constexpr std::size_t kDueKeptBytes = 1 << 20;
+constexpr Position kBitsPerMask = 64;
+
+std::uint64_t bit_of(Position position) { return std::uint64_t{1} << position % kBitsPerMask; }
 
 }  // namespace
 
@@ -38,13 +42,9 @@ const QueuedMessage& DelayedMessages::insert(ByPosition& into, QueuedMessage que
 void DelayedMessages::erase_from_memory(const QueuedMessage& queued) {
   const DueKey key = key_of(queued);
   const std::size_t bytes = queued.message->footprint_bytes();
-  const bool was_sent = sent_.erase(key) != 0;
-  if (was_sent)
-    sent_weight_ -= due_weight(*queued.message);
-  else
-    waiting_.erase(key);
+  waiting_.erase(key);
   if (unstored_.erase(key.second) != 0) unstored_bytes_ -= bytes;
-  if (stored_.erase(key.second) != 0 && !was_sent) read_bytes_ -= bytes;
+  if (stored_.erase(key.second) != 0) read_bytes_ -= bytes;
 }
 
 const QueuedMessage& DelayedMessages::add(MessageRef message, bool redelivered, Instant due) {
@@ -54,30 +54,39 @@ const QueuedMessage& DelayedMessages::add(MessageRef message, bool redelivered, 
 }
 
 Instant DelayedMessages::next_due() const {
-  if (waiting_.empty()) return kNever;
+  if (waiting_.empty() || (due_ != nullptr && (due_->is_behind() || due_->status.is_full))) return kNever;
   const bool is_first = cold_.empty() || *waiting_.begin() < *cold_.begin();
   return is_first || is_full() ? waiting_.begin()->first : kNever;
 }
 
-const QueuedMessage& DelayedMessages::send_next() {
-  const Position position = sent_.insert(sent_.end(), waiting_.extract(waiting_.begin()))->second;
-  const QueuedMessage& queued = *find(position);
-  sent_weight_ += due_weight(*queued.message);
-  if (stored_.contains(position)) read_bytes_ -= queued.message->footprint_bytes();
-  return queued;
-}
-
-bool DelayedMessages::is_sent(Position position) const {
-  const QueuedMessage* queued = find(position);
-  return queued != nullptr && sent_.contains(key_of(*queued));
-}
-
-void DelayedMessages::take_back(Position position) {
-  if (!is_sent(position)) return;
+void DelayedMessages::make_next_due(Position own_from, Instant repeated_until) {
+  const Position position = waiting_.extract(waiting_.begin()).value().second;
   const QueuedMessage queued = *find(position);
-  ByPosition& place = stored_.contains(position) ? stored_ : unstored_;
-  erase_from_memory(queued);
-  insert(place, queued);
+  if (stored_.contains(position)) erase_from_memory(queued);
+  if (due_ == nullptr) due_ = std::make_unique<DeadMessages>(DeadBodies(storage_->chunks(), 1));
+  const bool is_repeated = queued.redelivered != 0 || (position < own_from && queued.deadline <= repeated_until);
+  due_->add({position, DeathReason::expired, is_repeated}, 0, queued, queued.message->body_bytes());
+  due_bits_[position / kBitsPerMask] |= bit_of(position);
+}
+
+bool DelayedMessages::is_due(Position position) const {
+  const auto mask = due_bits_.find(position / kBitsPerMask);
+  return mask != due_bits_.end() && (mask->second & bit_of(position)) != 0;
+}
+
+bool DelayedMessages::may_have_due(Position first, Position last) const {
+  const auto mask = due_bits_.lower_bound(first / kBitsPerMask);
+  return mask != due_bits_.end() && mask->first <= last / kBitsPerMask;
+}
+
+void DelayedMessages::end_due_batch(bool in_wal, QueueEffects& effects) {
+  if (!is_at_rest(effects.phase))
+    due_->take_finished([&](const DeadMessages::Finished& one) {
+      if (remove(one.position, in_wal) && one.outcome == DeadMessages::Outcome::unroutable)
+        effects.count(&MessageCounts::drop_unroutable);
+    });
+  due_->end_batch(ref_, effects);
+  if (due_->empty()) due_.reset();
 }
 
 bool DelayedMessages::remove(Position position, bool in_wal) {
@@ -89,6 +98,10 @@ bool DelayedMessages::remove(Position position, bool in_wal) {
   body_bytes_ -=
       is_size_known ? std::min<std::uint64_t>(body_bytes_, queued->message->body_bytes()) : body_bytes_ / size_;
   if (queued != nullptr) erase_from_memory(*queued);
+  if (is_due(position)) {
+    due_->bodies().erase(position);
+    if ((due_bits_[position / kBitsPerMask] ^= bit_of(position)) == 0) due_bits_.erase(position / kBitsPerMask);
+  }
   --size_;
   storage_->on_removed(0, position, in_wal);
   if (!chunk) return true;
@@ -96,15 +109,17 @@ bool DelayedMessages::remove(Position position, bool in_wal) {
   if (last == 0) set_cold_due(*chunk, kNever);
   // Spares the next process a read of the chunk.
   const auto in_memory = stored_.lower_bound(*chunk);
-  if (const Instant due = cold_due(*chunk); due != kNever && (in_memory == stored_.end() || in_memory->first > last))
+  const bool is_all_cold = (in_memory == stored_.end() || in_memory->first > last) && !may_have_due(*chunk, last);
+  if (const Instant due = cold_due(*chunk); due != kNever && is_all_cold)
     index.set_earliest_deadline(0, *chunk, to_wall(due, stored_time(now_)));
   return true;
 }
 
 std::int64_t DelayedMessages::overdue_ms() const {
   Instant first = now_.instant_ms;
-  for (const std::set<DueKey>* keys : {&waiting_, &sent_, &cold_})
+  for (const std::set<DueKey>* keys : {&waiting_, &cold_})
     if (!keys->empty()) first = std::min(first, keys->begin()->first);
+  if (!due_bits_.empty()) first = std::min(first, due_->status.stuck_since);
   return now_.instant_ms - first;
 }
 
@@ -129,14 +144,15 @@ bool DelayedMessages::is_full() const { return read_bytes_ > (was_evicted_ ? 0 :
 
 Instant DelayedMessages::next_check() const {
   const Instant now = now_.instant_ms;
-  const Instant again = sent_.empty() ? kNever : now + kOverdueCheck_ms;
+  const Instant again = due_ == nullptr ? kNever : now + kOverdueCheck_ms;
   if (cold_.empty()) return again;
   const Instant due = cold_.begin()->first;
   if (due <= now) return now + kOverdueCheck_ms;
   return std::min(again, due - kReadBeforeDue_ms > now ? due - kReadBeforeDue_ms : due);
 }
 
-void DelayedMessages::request_chunks(std::vector<ChunkRequest>& loads) {
+void DelayedMessages::request_chunks(std::size_t bytes_ahead, std::vector<ChunkRequest>& loads) {
+  if (due_ != nullptr) due_->request_chunks(bytes_ahead, ref_, loads);
   if (is_full()) return;
   was_evicted_ = false;
   const bool reads_ahead = read_bytes_ < kDueSoonBytesMax;
@@ -154,6 +170,7 @@ void DelayedMessages::request_chunks(std::vector<ChunkRequest>& loads) {
 
 std::vector<Position> DelayedMessages::on_chunk_loaded(Position chunk, const std::vector<StoredMessage>& messages) {
   std::vector<Position> lost;
+  if (due_ != nullptr) lost = due_->bodies().on_chunk_loaded(0, chunk, messages);
   if (loading_.erase(chunk) == 0) return lost;
   const Now clock = stored_time(now_);
   const Position last = chunks()->last_of(0, chunk);
@@ -162,7 +179,7 @@ std::vector<Position> DelayedMessages::on_chunk_loaded(Position chunk, const std
   auto in_memory = stored_.lower_bound(chunk);
   for (Position position = chunk; position <= last; ++position) {
     while (read != messages.end() && read->position < position) ++read;
-    if (!chunks()->find_holding(0, position)) continue;
+    if (!chunks()->find_holding(0, position) || is_due(position)) continue;
     if (in_memory != stored_.end() && in_memory->first == position)
       ++in_memory;
     else if (read == messages.end() || read->position != position)
@@ -197,7 +214,7 @@ std::size_t DelayedMessages::page_out(std::size_t bytes_max, std::size_t chunk_b
                                       std::vector<ChunkWrite>& writes) {
   const std::size_t before = writes.size();
   flush_to_chunks(1, next_position_, bytes_max, chunk_bytes, now, writes);
-  std::size_t bytes = 0;
+  std::size_t bytes = due_ == nullptr ? 0 : due_->page_out(bytes_max, kDueKeptBytes).freed_bytes;
   for (const ChunkWrite& write : std::span(writes).subspan(before)) bytes += footprint_bytes(write);
   return bytes;
 }
@@ -208,15 +225,19 @@ void DelayedMessages::on_chunk_written(Level, Position chunk) {
   for (auto next = unstored_.lower_bound(chunk); next != unstored_.end() && next->first <= last;) {
     const auto here = next++;
     const QueuedMessage& queued = here->second;
-    const bool waits = !sent_.contains(key_of(queued));
-    if (waits && (queued.deadline > now_.instant_ms + kDueSoon_ms || read_bytes_ >= kDueSoonBytesMax)) {
+    if (is_due(queued.position)) {
+      erase_from_memory(queued);
+      continue;
+    }
+    if (queued.deadline > now_.instant_ms + kDueSoon_ms || read_bytes_ >= kDueSoonBytesMax) {
       leave_to_chunk(queued);
       continue;
     }
     unstored_bytes_ -= queued.message->footprint_bytes();
-    if (waits) read_bytes_ += queued.message->footprint_bytes();
+    read_bytes_ += queued.message->footprint_bytes();
     stored_.insert(unstored_.extract(here));
   }
+  if (due_ != nullptr) due_->bodies().on_chunk_written(0, chunk);
 }
 
 void DelayedMessages::leave_to_chunk(const QueuedMessage& queued) {
@@ -285,7 +306,7 @@ PositionSet DelayedMessages::positions() const {
 
 void DelayedMessages::for_each_in_memory(const Visit& visit) const {
   for (const ByPosition* messages : {&stored_, &unstored_})
-    for (const auto& [position, queued] : *messages) visit(queued, sent_.contains(key_of(queued)));
+    for (const auto& [position, queued] : *messages) visit(queued, is_due(position));
 }
 
 bool DelayedMessages::visit_behind(Position after, ReadyVisitor& visitor) const {

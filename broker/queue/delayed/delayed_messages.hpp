@@ -10,13 +10,15 @@
 #include <vector>
 
 #include "broker/queue/browse/ready_visitor.hpp"
+#include "broker/queue/dead/dead_messages.hpp"
 #include "broker/queue/storage/queue_messages.hpp"
 
 namespace warren::broker {
 
 // Stores the messages of a delayed queue. Chunks hold messages in arrival order, so a chunk is read whenever some of
-// its messages are due soon. No per-message state is kept for paged-out messages. Each message is either in memory or
-// in a stored chunk listed in cold_. A message in memory is either *waiting*, or *sent* and not yet acked.
+// its messages are due soon. No per-message state is kept for paged-out messages. A message that is not due yet is
+// either in memory or in a stored chunk listed in cold_. A *due* message belongs to DeadMessages, which pages it in; it
+// stays here only until it is in a stored chunk.
 class DelayedMessages final : public QueueMessages {
  public:
   DelayedMessages(QueueRef ref, const Now& now)
@@ -25,34 +27,35 @@ class DelayedMessages final : public QueueMessages {
   QueueStorage& storage() { return *storage_; }
   // Sets the current time. Must be called in each batch, because some paging functions have no time parameter.
   void set_time(const Now& now) { now_ = now; }
-  // The number of messages, including those that are sent but not yet acked.
+  // The number of messages, including the due ones.
   std::uint64_t size() const { return size_; }
   // The estimated total body size. Removing a paged-out message subtracts the mean size, because its own is unknown.
   std::uint64_t body_bytes() const { return body_bytes_; }
-  // The total due_weight() of the messages that are sent but not yet acked.
-  std::size_t sent_weight() const { return sent_weight_; }
+  // Null: no message is due.
+  DeadMessages* due() const { return due_.get(); }
   // An upper bound on how long the earliest message has been overdue; zero if no message is due.
   std::int64_t overdue_ms() const;
 
   // Adds a message and assigns its position. The caller writes the WAL and replication records.
   const QueuedMessage& add(MessageRef message, bool redelivered, Instant due);
-  // The time from which send_next() may be called. kNever: no message is waiting in memory, or an earlier one must
-  // first be read from disk.
+  // The time from which make_next_due() may be called. kNever: no message is waiting in memory, an earlier one must
+  // first be read from disk, or enough are due already.
   Instant next_due() const;
-  const QueuedMessage& send_next();
-  bool is_sent(Position position) const;
-  // Returns a sent message to the waiting state, so that it is sent again.
-  void take_back(Position position);
+  // Adds the next message to due(). It counts as repeated if it has a position below `own_from`, and is due by
+  // `repeated_until`.
+  void make_next_due(Position own_from, Instant repeated_until);
+  // Removes the finished due messages, and offers the new ones to the service. Requires: due() is not null.
+  void end_due_batch(bool in_wal, QueueEffects& effects);
   // Removes a message. Returns false if the queue does not contain it. `in_wal`: the WAL must record the removal.
   bool remove(Position position, bool in_wal);
-  // Visits the messages at positions above `after`, including sent ones. See Queue::visit_ready().
+  // Visits the messages at positions above `after`, including due ones. See Queue::visit_ready().
   bool visit_behind(Position after, ReadyVisitor& visitor) const;
   // Moves all messages out.
   QueueContents take_contents();
 
   // When request_chunks() or overdue_ms() may have a new result without further input.
   Instant next_check() const;
-  void request_chunks(std::vector<ChunkRequest>& loads);
+  void request_chunks(std::size_t bytes_ahead, std::vector<ChunkRequest>& loads);
   // Takes the messages read from a requested chunk. Returns the positions of messages that are missing from the chunk,
   // which the caller must remove.
   std::vector<Position> on_chunk_loaded(Position chunk, const std::vector<StoredMessage>& messages);
@@ -68,12 +71,15 @@ class DelayedMessages final : public QueueMessages {
   void record_clock(const Now& now, WalRecordWriter& wal) override { storage_->record_clock(ref_.id, now, wal); }
   // Messages that were read because they are due soon count as unacked, so that a backlog does not push them out.
   MemoryUse memory() const override {
-    return {.ready_bytes = unstored_bytes_,
+    return {.ready_bytes = unstored_bytes_ + (due_ == nullptr ? 0 : due_->bodies().bytes()),
             .unacked_bytes = read_bytes_,
             .replicated_messages = storage_->is_mirrored() ? unstored_.size() : 0};
   }
   std::size_t page_out(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                        std::vector<ChunkWrite>& writes) override;
+  std::size_t evict(std::size_t bytes_max, std::size_t, const Now&, std::vector<ChunkWrite>&) override {
+    return due_ == nullptr ? 0 : due_->page_out(bytes_max, 0).freed_bytes;
+  }
   std::size_t page_out_unacked(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                                std::vector<ChunkWrite>& writes) override;
   bool flush_to_chunks(Position first, Position last, std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
@@ -88,6 +94,9 @@ class DelayedMessages final : public QueueMessages {
   static DueKey key_of(const QueuedMessage& queued) { return {queued.deadline, Position{queued.position}}; }
   // Null: the message is not in memory.
   const QueuedMessage* find(Position position) const;
+  bool is_due(Position position) const;
+  // Whether a message at first..last is due, or one next to them.
+  bool may_have_due(Position first, Position last) const;
   const QueuedMessage& insert(ByPosition& into, QueuedMessage queued);
   void erase_from_memory(const QueuedMessage& queued);
   // Drops a waiting message from memory; it remains in its stored chunk.
@@ -105,15 +114,15 @@ class DelayedMessages final : public QueueMessages {
   std::uint64_t body_bytes_ = 0;
   Now now_;
   ByPosition unstored_;  // messages in no chunk, or in a chunk that is still being written
-  ByPosition stored_;    // messages that are both in memory and in a stored chunk
+  ByPosition stored_;    // messages that are not due, and both in memory and in a stored chunk
   std::set<DueKey> waiting_;
-  std::set<DueKey> sent_;
+  std::unique_ptr<DeadMessages> due_;           // refers to storage_
+  std::map<Position, std::uint64_t> due_bits_;  // the positions in due_, as a bit mask for each multiple of 64
   std::set<DueKey> cold_;  // the chunks with paged-out messages, ordered by the earliest time at which one may be due
   std::map<Position, Instant> cold_dues_;      // the due times in cold_, indexed by chunk
   std::map<Position, std::uint64_t> loading_;  // requested chunks with their body bytes
   std::size_t unstored_bytes_ = 0;             // the memory size of the messages in unstored_
-  std::size_t read_bytes_ = 0;                 // the memory size of the waiting messages in stored_
-  std::size_t sent_weight_ = 0;
+  std::size_t read_bytes_ = 0;                 // the memory size of the messages in stored_
   // Memory pressure has evicted messages since the last chunk request, so reading more would only cause another
   // eviction.
   bool was_evicted_ = false;

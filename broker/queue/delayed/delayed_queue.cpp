@@ -30,18 +30,17 @@ class DelayedQueue final : public Queue {
     for (AddressedCommand& addressed : commands)
       if (auto* enqueue = std::get_if<Enqueue>(&addressed.command))
         on(*enqueue, now, effects);
-      else if (const auto* ack = std::get_if<Ack>(&addressed.command))
-        on(*ack, now, effects);
       else if (const auto* barrier = std::get_if<Barrier>(&addressed.command))
         effects.events.push_back({barrier->session, BarrierPassed{messages_.ref()}});
   }
   void end_batch(const Now& now, QueueEffects& effects) override {
     messages_.set_time(now);
+    if (messages_.due() != nullptr) messages_.end_due_batch(is_durable_, effects);
     confirms_.flush(effects);
     messages_.storage().flush(messages_.ref().id, effects.wal, effects.replication);
     messages_.storage().chunks().take_erased(messages_.ref().id, effects.erased_chunks);
   }
-  // Only this function delivers, which bounds the work of a step.
+  // Only this function makes messages due, which bounds the work of a step.
   void tick(const Now& now, QueueEffects& effects) override;
   Instant next_deadline() const override { return std::min(next_delivery(), messages_.next_check()); }
   void apply_settings(const QueueSettings& settings, const Now&, QueueEffects&) override {
@@ -58,13 +57,15 @@ class DelayedQueue final : public Queue {
     return false;
   }
 
+  DeadMessages* dead_messages() const override { return messages_.due(); }
+
   QueueMessages& messages() override { return messages_; }
   const QueueMessages& messages() const override { return messages_; }
   void set_mirrored(bool on) override { messages_.storage().set_mirrored(on); }
   QueueContents take_contents() override { return messages_.take_contents(); }
-  bool take_chunk_requests(std::size_t, std::vector<ChunkRequest>& loads, bool for_dead) override {
-    if (for_dead) messages_.request_chunks(loads);
-    return !for_dead;
+  bool take_chunk_requests(std::size_t bytes_ahead, std::vector<ChunkRequest>& loads, bool for_dead) override {
+    if (for_dead) messages_.request_chunks(bytes_ahead, loads);
+    return !for_dead || (messages_.due() != nullptr && messages_.due()->needs_chunks());
   }
   std::uint32_t on_chunk_loaded(Level, Position chunk, const std::vector<StoredMessage>& messages, const Now&,
                                 QueueEffects&) override {
@@ -78,7 +79,7 @@ class DelayedQueue final : public Queue {
   std::size_t remove_ready(Level, std::span<const Removal> removals, const Now&, QueueEffects&) override {
     std::size_t removed = 0;
     for (const Removal& removal : removals)
-      if (!messages_.is_sent(removal.position) && messages_.remove(removal.position, is_durable_)) ++removed;
+      if (messages_.remove(removal.position, is_durable_)) ++removed;
     return removed;
   }
 
@@ -92,12 +93,9 @@ class DelayedQueue final : public Queue {
 
  private:
   void on(Enqueue& enqueue, const Now& now, QueueEffects& effects);
-  void on(const Ack& ack, const Now& now, QueueEffects& effects);
   bool has_room_for(const Delay& delay) const;
   void record(const QueuedMessage& queued, WalBypass bypass, const Now& now, QueueEffects& effects);
-  Instant next_delivery() const {
-    return messages_.sent_weight() >= kDueWeightMax ? kNever : std::max(messages_.next_due(), paused_until_);
-  }
+  Instant next_delivery() const { return std::max(messages_.next_due(), paused_until_); }
 
   DelayedMessages messages_;
   BatchConfirms confirms_;
@@ -108,7 +106,7 @@ class DelayedQueue final : public Queue {
   bool is_durable_;
 };
 
-// A retry replaces a message that was accepted within the limit.
+// A retry comes from a divergent replica or a backup, and was accepted within the limit.
 bool DelayedQueue::has_room_for(const Delay& delay) const {
   if (messages_.ref().epoch > kLastEpochWithPositions) return false;
   return delay.is_retry || !limit_ || std::cmp_less(messages_.size(), *limit_);
@@ -145,32 +143,10 @@ void DelayedQueue::record(const QueuedMessage& queued, WalBypass bypass, const N
     effects.wal.enqueue_new(id, queued.position, queued.message, due, bypass);
 }
 
-// The ack may be for the delivery of a former owner.
-void DelayedQueue::on(const Ack& ack, const Now& now, QueueEffects& effects) {
-  const bool is_done = ack.outcome == AckOutcome::acked || ack.outcome == AckOutcome::rejected;
-  if (!is_done) paused_until_ = now.instant_ms + kDuePause_ms;
-  for (Position position = ack.first; position <= ack.last; ++position)
-    if (!is_done) {
-      messages_.take_back(position);
-    } else if (messages_.remove(position, is_durable_) && ack.outcome == AckOutcome::rejected) {
-      effects.count(&MessageCounts::drop_unroutable);
-      effects.record_removal(RemovalReason::delayed_unroutable, messages_.ref().id);
-    }
-}
-
 void DelayedQueue::tick(const Now& now, QueueEffects& effects) {
   if (effects.majority == Majority::lost) paused_until_ = now.instant_ms + kDuePause_ms;
-  for (std::size_t left = kDuePerTickMax; left > 0 && next_delivery() <= now.instant_ms; --left) {
-    const QueuedMessage& queued = messages_.send_next();
-    const bool may_be_repeated = queued.position < first_own_ && queued.deadline <= created_ + kFormerOwnerLead_ms;
-    effects.events.emplace_back(SessionRef{kDeadLetterSession, {}, 0},
-                                Delivery{.message = queued.message,
-                                         .queue = messages_.ref(),
-                                         .position = queued.position,
-                                         .channel = {},
-                                         .consumer = {},
-                                         .redelivered = queued.redelivered != 0 || may_be_repeated});
-  }
+  for (std::size_t left = kDuePerTickMax; left > 0 && next_delivery() <= now.instant_ms; --left)
+    messages_.make_next_due(first_own_, created_ + kFormerOwnerLead_ms);
 }
 
 std::unique_ptr<Queue> make_delayed_queue(QueueRef ref, const QueueSettings& settings, const Now& now) {

@@ -1,6 +1,5 @@
-// The hidden queue of a delayed exchange. It delivers each message to kDeadLetterSession when it is due, and keeps it
-// until that session settles it. The outcome is "rejected" if the message was unroutable, and "requeued" if it must be
-// delivered again.
+// The hidden queue of a delayed exchange. A message that is due becomes a dead message, which the dead-letter service
+// routes through the exchange (docs/internals/dead-letters.md).
 #pragma once
 
 #include "broker/queue/queue_types.hpp"

@@ -68,12 +68,16 @@ ColdRange ChunkWriter::make_range(Level level, std::vector<QueuedMessage>& batch
   run.first = batch[at].position;
   const std::optional<Position> chunk = chunks_.find_holding(level, run.first);
   Position border = chunks_.next_first(level, run.first).value_or(kChunkSpanMax + run.first);
-  if (dead != nullptr) border = std::min(border, dead->next_boundary(run.first));
+  if (dead != nullptr && !chunk)
+    border = std::min(border, dead->bodies().first_in_memory(level, run.first, batch.back().position).value_or(border));
   std::size_t end = at;
   for (; end < batch.size(); ++end) {
     const QueuedMessage& queued = batch[end];
     if (chunks_.find_holding(level, queued.position) != chunk) break;
     if (!chunk && (queued.position >= border || queued.position - run.first >= kChunkSpanMax)) break;
+    // The chunk may have dead messages between these ready ones.
+    const bool has_gap = chunk && dead != nullptr && end != at && queued.position != run.last + 1;
+    if (has_gap && chunks_.live_count(level, *chunk, run.last + 1, queued.position - 1) != 0) break;
     run.last = queued.position;
     run.body_bytes += queued.message->body_bytes();
     run.has_deadlines |= queued.deadline != kNever;

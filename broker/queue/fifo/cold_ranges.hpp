@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/time.hpp"
-#include "broker/queue/fifo/dead_messages.hpp"
+#include "broker/queue/dead/dead_messages.hpp"
 #include "broker/queue/fifo/ready_messages.hpp"
 #include "broker/queue/storage/contents.hpp"
 
@@ -20,7 +20,7 @@ class ChunkWriter {
       : queue_(queue), chunks_(chunks), writes_(writes) {}
 
   // Pages out a batch of ready messages, and returns the cold ranges that replace them in the queue. A range keeps its
-  // messages in memory until the store has written its chunk. No new chunk spans a boundary in `dead`, which is null if
+  // messages in memory until the store has written its chunk. No new chunk spans a message of `dead`, which is null if
   // the queue has no dead messages. Requires: ascending positions.
   std::vector<ColdRange> page_out(Level level, std::vector<QueuedMessage> batch, const DeadMessages* dead,
                                   const Now& now);

@@ -3,6 +3,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/work_budget.hpp"
+#include "broker/queue/dead_letter.hpp"
 #include "broker/queue/fifo/fifo_queue.hpp"
 
 namespace warren::broker {
@@ -66,7 +68,9 @@ FifoQueue::Admission FifoQueue::check_limits(Enqueue& enqueue, const Now& now, Q
   const bool is_migrated = enqueue.origin == PublishOrigin::migration;
   // A resent publish must not push out a confirmed message, because it may only be a second copy.
   const bool may_displace = enqueue.may_be_copy && limits_->drops_head() && ready_count() != 0;
-  const bool needs_room = may_displace || enqueue.origin == PublishOrigin::moved;
+  // Nor must any publish add to dead messages whose records are at their limit.
+  const bool needs_room = may_displace || enqueue.origin == PublishOrigin::moved ||
+                          (messages_.has_too_many_dead() && limits_->drops_head());
   const bool lacks_room = needs_room && !limits_->has_room(*enqueue.message, limited_length());
   if (lacks_room ||
       !limits_->admit(*enqueue.message, is_migrated, messages_.ready().size(), messages_.ready().body_bytes())) {
@@ -82,7 +86,9 @@ FifoQueue::Admission FifoQueue::check_limits(Enqueue& enqueue, const Now& now, Q
   nack(enqueue);
   if (becomes_dead_letter) {
     effects.count_dead(DeathReason::maxlen, DeadLetterStrategy::at_most_once);
-    effects.dead_letters.push_back({std::move(enqueue.message), messages_.ref().id, DeathReason::maxlen});
+    // Rejected publishes cannot be paged out, so a step must not reject more than it can dead-letter.
+    WorkBudget::spend_from_all(dead_letter_units(*enqueue.message));
+    effects.rejected_publishes.push_back({std::move(enqueue.message), messages_.ref().id});
   }
   return Admission::rejected;
 }
@@ -92,7 +98,7 @@ QueueLimits::Length FifoQueue::limited_length() const {
   // Dead messages that wait for a target count too, or they would have no bound.
   if (const DeadMessages* dead = dead_lettering_.is_mandatory() ? messages_.dead() : nullptr) {
     length.count += dead->size();
-    length.body_bytes += dead->backlog_bytes() + dead->sent_bytes();
+    length.body_bytes += dead->body_bytes();
   }
   return length;
 }
@@ -255,7 +261,6 @@ void FifoQueue::reply_to_pending_gets(const Now& now, QueueEffects& effects) {
 void FifoQueue::on(const Ack& ack, const Now& now, QueueEffects& effects) {
   const bool goes_back = ack.outcome == AckOutcome::requeued || ack.outcome == AckOutcome::undelivered;
   const ConsumerChannel consumer_channel{ack.session, ack.channel};
-  if (ack.session.id == kDeadLetterSession) dead_lettering_.on_ack(messages_, ack, now.instant_ms, effects);
   UnackedMessages& unacked = messages_.unacked();
   const std::size_t held_before = unacked.size();
   std::vector<UnackedMessage> undelivered;
@@ -329,7 +334,8 @@ void FifoQueue::on(const Delete& del, const Now& now, QueueEffects& effects) {
   // conditions must not find the queue unused and empty.
   const bool has_unacked = messages_.unacked().size() > held_back();
   const bool is_in_use = del.if_unused && (has_consumers || (del.if_empty && has_unacked));
-  if (!is_in_use && !(del.if_empty && ready != 0)) return effects.accept_deletion(messages_.ref(), del, ready);
+  const bool is_empty = ready == 0 && messages_.dead() == nullptr;
+  if (!is_in_use && (is_empty || !del.if_empty)) return effects.accept_deletion(messages_.ref(), del, ready);
   // RabbitMQ reports "in use" before "not empty".
   effects.events.push_back(
       {del.session, DeleteReply{messages_.ref(), del.channel, is_in_use ? Status::in_use : Status::not_empty, ready}});
@@ -405,7 +411,7 @@ void FifoQueue::finish_delivery(UnackedMessage&& delivery, AckOutcome outcome, Q
   if (!queued.message) return finish_paged_delivery(std::move(delivery), outcome, effects);
   switch (outcome) {
     case AckOutcome::acked: return messages_.remove(queued);
-    case AckOutcome::rejected: return dead_lettering_.reject(messages_, std::move(queued), effects);
+    case AckOutcome::rejected: return discard(std::move(queued), DeathReason::rejected, effects);
     case AckOutcome::requeued: queued.redelivered = 1; break;
     case AckOutcome::undelivered:
       if (delivery_order_.undo_delivery(messages_.level_of(queued), queued.position)) queued.redelivered = 1;
@@ -418,14 +424,8 @@ void FifoQueue::finish_delivery(UnackedMessage&& delivery, AckOutcome outcome, Q
 void FifoQueue::finish_paged_delivery(UnackedMessage&& delivery, AckOutcome outcome, QueueEffects& effects) {
   QueuedMessage& queued = delivery.queued;
   const Position position = queued.position;
-  if (outcome == AckOutcome::rejected && dead_lettering_.has_target())
-    return messages_.add_rejected_paged(delivery.level, position);
-  if (outcome == AckOutcome::rejected) {
-    effects.count_dead(DeathReason::rejected, DeadLetterStrategy::disabled);
-    effects.record_removal(RemovalReason::rejected, messages_.ref().id);
-  }
-  if (outcome == AckOutcome::acked || outcome == AckOutcome::rejected)
-    return messages_.remove_paged(delivery.level, position);
+  if (outcome == AckOutcome::rejected) return dead_lettering_.reject_paged(messages_, delivery, effects);
+  if (outcome == AckOutcome::acked) return messages_.remove_paged(delivery.level, position);
   if (outcome == AckOutcome::requeued || delivery_order_.undo_delivery(delivery.level, position))
     queued.redelivered = 1;
   messages_.ready().requeue(delivery.level, {std::move(queued), delivery.body_bytes});

@@ -67,7 +67,6 @@ void FifoMessages::clear(QueueEffects& effects) {
   dead_.reset();
   ready_.clear(effects.dropped);
   unacked_.clear();
-  rejected_.reset();
   memory_bytes_ = 0;
   if (storage_ == nullptr) return;
   storage_->drop_keys(ref_.id, effects.wal);
@@ -104,36 +103,29 @@ void FifoMessages::fit_arrivals(const Now& now, QueueEffects& effects) {
 
 // ---- messages on their way to the dead-letter exchange ----
 
-void FifoMessages::add_dead(QueuedMessage queued, DeathReason reason, bool needs_confirm) {
-  if (dead_ == nullptr) dead_ = std::make_unique<DeadMessages>();
-  // For publishers the message has left the queue, although it stays until its dead letter is confirmed.
-  if (keys() != nullptr) keys()->on_removed(queued.position, queued.position);
-  const Level level = level_of(queued);
-  if (queued.position + 1 == next_position_ && !ready_.empty()) dead_->add_boundary(queued.position);
-  dead_->add({.queued = std::move(queued), .level = level, .reason = reason, .needs_confirm = needs_confirm});
-}
-
-void FifoMessages::confirm_dead(Position first, Position last) {
-  if (dead_ == nullptr) return;
-  dead_->confirm(first, last, [&](const DeadMessage& dead) {
-    if (dead.queued.message)
-      remove(dead.queued);
-    else
-      remove_paged(dead.level, dead.queued.position);
-  });
-  if (dead_->empty()) dead_.reset();
-}
-
-void FifoMessages::add_rejected(QueuedMessage queued) {
+void FifoMessages::add_dead(Level level, QueuedMessage queued, std::size_t body_bytes, DeathReason reason) {
+  if (dead_ == nullptr) dead_ = std::make_unique<DeadMessages>(DeadBodies(storage().chunks(), levels()));
   const Position position = queued.position;
-  add_rejected_paged(level_of(queued), position);
-  rejected_->in_memory.emplace(position, std::move(queued));
+  // For publishers the message has left the queue, although it stays until its dead letter is confirmed.
+  if (keys() != nullptr) keys()->on_removed(position, position);
+  // A former owner, or this node before a restart, may have sent a dead letter, or the message itself arrived twice.
+  const bool is_repeated = queued.redelivered != 0 && position < repeated_end_;
+  if (queued.message) {
+    record_delivered(queued);
+    forget(queued);
+  }
+  dead_->add({position, reason, is_repeated}, level, std::move(queued), body_bytes);
 }
 
-void FifoMessages::add_rejected_paged(Level level, Position position) {
-  if (rejected_ == nullptr) rejected_ = std::make_unique<RejectedMessages>();
-  rejected_->waiting.push_back({level, position});
-  if (keys() != nullptr) keys()->on_removed(position, position);
+void FifoMessages::end_dead_batch(QueueEffects& effects) {
+  if (!is_at_rest(effects.phase))
+    dead_->take_finished([&](const DeadMessages::Finished& one) {
+      if (one.level) storage_->on_removed(*one.level, one.position, durable_ && one.may_be_persistent);
+      if (one.outcome == DeadMessages::Outcome::confirmed && effects.host_counts != nullptr)
+        ++effects.host_counts->dead_confirmed;
+    });
+  dead_->end_batch(ref_, effects);
+  if (dead_->empty()) dead_.reset();
 }
 
 // ---- contents ----
@@ -188,7 +180,6 @@ QueueContents FifoMessages::take_contents() {
   contents.storage = std::move(storage_);
   ready_.clear();
   unacked_.clear();
-  rejected_.reset();
   dead_.reset();
   memory_bytes_ = 0;
   return contents;
@@ -213,14 +204,16 @@ QueueMeta FifoMessages::meta() const {
 
 MemoryUse FifoMessages::memory() const {
   const MessageTotals in_memory = ready_.in_memory();
-  const std::size_t ready = in_memory.bytes + (dead_ == nullptr ? 0 : dead_->hot_bytes());
-  return {ready, memory_bytes_ - ready, in_memory.large_body_bytes, mirrored_ ? in_memory.messages : 0,
-          storage_ == nullptr ? 0 : storage_->key_bytes()};
+  MemoryUse use{in_memory.bytes, memory_bytes_ - in_memory.bytes, in_memory.large_body_bytes,
+                mirrored_ ? in_memory.messages : 0, storage_ == nullptr ? 0 : storage_->key_bytes()};
+  if (dead_ != nullptr) (dead_->status.may_end_soon ? use.unacked_bytes : use.ready_bytes) += dead_->bodies().bytes();
+  return use;
 }
 
 std::size_t FifoMessages::heap_bytes() const {
   return memory_bytes_ + ready_.size() * sizeof(QueuedMessage) + unacked_.heap_bytes() + arrivals_.heap_bytes() +
-         (storage_ == nullptr ? 0 : storage_->heap_bytes()) + (dead_ == nullptr ? 0 : dead_->heap_bytes());
+         (storage_ == nullptr ? 0 : storage_->heap_bytes()) +
+         (dead_ == nullptr ? 0 : dead_->bodies().bytes() + dead_->record_bytes());
 }
 
 void FifoMessages::take_changed_chunks(std::vector<ChunkMeta>& changed, std::vector<ChunkKey>& erased) {

@@ -1,18 +1,16 @@
-// The messages of a FIFO queue: ready, unacked, rejected and dead ones, in memory or in chunks.
+// The messages of a FIFO queue: ready, unacked and dead ones, in memory or in chunks.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <vector>
 
 #include "base/ids.hpp"
 #include "base/time.hpp"
+#include "broker/queue/dead/dead_messages.hpp"
 #include "broker/queue/effects.hpp"
-#include "broker/queue/fifo/dead_messages.hpp"
 #include "broker/queue/fifo/ready_messages.hpp"
-#include "broker/queue/fifo/rejected_messages.hpp"
 #include "broker/queue/fifo/unacked_messages.hpp"
 #include "broker/queue/settings.hpp"
 #include "broker/queue/storage/queue_messages.hpp"
@@ -34,10 +32,10 @@ class FifoMessages final : public QueueMessages {
   const ReadyMessages& ready() const { return ready_; }
   UnackedMessages& unacked() { return unacked_; }
   const UnackedMessages& unacked() const { return unacked_; }
-  // The dead messages whose dead letters are not confirmed yet, or null if there are none.
+  // Null: there are no dead messages.
   DeadMessages* dead() const { return dead_.get(); }
-  // Whether the queue should avoid making more dead messages; see DeadMessages::is_full().
-  bool has_too_many_dead() const { return dead_ != nullptr && dead_->is_full(); }
+  // Whether the queue should avoid making more dead messages; see DeadMessages::Status.
+  bool has_too_many_dead() const { return dead_ != nullptr && dead_->status.is_full; }
   Level level_of(const QueuedMessage& queued) const { return ready_.level_of(*queued.message); }
   Level level_of(const UnackedMessage& one) const { return one.queued.message ? level_of(one.queued) : one.level; }
   // The position of the next new message.
@@ -46,11 +44,6 @@ class FifoMessages final : public QueueMessages {
   // Whether the message must be written to the WAL to survive a restart: it is persistent, and the queue is durable.
   bool needs_wal(const Message& message) const { return durable_ && message.traits().persistent; }
   bool is_mirrored() const { return mirrored_; }
-  // Whether a dead letter of this message may be a duplicate: a former owner, or this node before a restart, may have
-  // sent one, or the message itself arrived twice. Also true for requeued messages that are older than such a message.
-  bool may_be_repeated(const QueuedMessage& queued) const {
-    return queued.redelivered != 0 && queued.position < repeated_end_;
-  }
 
   SenderTable& track_senders() { return storage().senders(ref_.epoch); }
   // Assigns the next position to a newly published message, and counts its memory. The caller queues or delivers it.
@@ -116,26 +109,13 @@ class FifoMessages final : public QueueMessages {
 
   // ---- messages on their way to the dead-letter exchange ----
 
-  // Called when the queue's settings change. Remembers which messages predate the new limits (see precedes_limits()).
-  void mark_new_limits() {
-    if (storage_ != nullptr) storage_->set_limits_from(next_position_);
-  }
-  // Whether the message arrived before the current limits took effect, or before this owner took over or restarted.
-  bool precedes_limits(Position position) const {
-    return position < first_position(ref_.epoch) || (storage_ != nullptr && position < storage_->limits_from());
-  }
-  // Keeps a dead message until its dead letter is confirmed.
-  void add_dead(QueuedMessage queued, DeathReason reason, bool needs_confirm);
-  void confirm_dead(Position first, Position last);
-  // The number of messages that are still being dead-lettered: waiting rejected messages, and those in dead().
-  std::size_t unconfirmed_dead() const {
-    return (dead_ == nullptr ? 0 : dead_->size()) + (rejected_ == nullptr ? 0 : rejected_->waiting.size());
-  }
-  // Whether a rejected message must be loaded from the store before it can be dead-lettered. Messages that are rejected
-  // later wait behind it.
-  bool has_rejected() const { return rejected_ != nullptr; }
-  void add_rejected(QueuedMessage queued);
-  void add_rejected_paged(Level level, Position position);
+  // Keeps a dead message until the dead-letter service has finished it. `queued.message` is null if it is paged out.
+  // Requires: it was already taken out of ready() or unacked().
+  void add_dead(Level level, QueuedMessage queued, std::size_t body_bytes, DeathReason reason);
+  // Removes the finished dead messages, and offers the new ones to the service. Requires: dead() is not null.
+  void end_dead_batch(QueueEffects& effects);
+  std::unique_ptr<DeadMessages> take_dead() { return std::move(dead_); }
+  std::size_t dead_count() const { return dead_ == nullptr ? 0 : dead_->size(); }
 
   // ---- storage ----
 
@@ -159,11 +139,9 @@ class FifoMessages final : public QueueMessages {
   // Appends read requests for the chunks that the queue needs soon. Returns whether any were skipped because
   // `ahead.for_dead` is false.
   bool request_chunks(const ReadAhead& ahead, std::vector<ChunkRequest>& loads);
-  // The callback of on_chunk_loaded(), which restores the paged-out messages of a loaded chunk and returns the number
-  // of lost messages. It is called for each rejected message that can now be dead-lettered.
-  using Discard = std::function<void(QueuedMessage rejected)>;
-  std::uint32_t on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages, const Now& now,
-                                const Discard& discard);
+  // Restores the paged-out messages of a loaded chunk. Returns the number of lost messages.
+  std::uint32_t on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages,
+                                const Now& now);
   std::size_t heap_bytes() const;
 
   std::size_t levels() const override { return ready_.level_count(); }
@@ -177,8 +155,8 @@ class FifoMessages final : public QueueMessages {
   }
   const SenderTable* senders() const override { return storage_ == nullptr ? nullptr : storage_->senders(); }
   KeyTable* keys() const override { return storage_ == nullptr ? nullptr : storage_->keys(); }
-  // The memory in use. Requeued messages count as ready. Rejected messages that wait to be dead-lettered, and dead
-  // messages that were sent, count as unacked.
+  // The memory in use. Requeued and dead messages count as ready. The dead ones of a queue that may end soon count as
+  // unacked, which are paged out later.
   MemoryUse memory() const override;
   std::size_t page_out(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                        std::vector<ChunkWrite>& writes) override;
@@ -198,8 +176,9 @@ class FifoMessages final : public QueueMessages {
   }
   template <class Function>
   void for_each_ready(Function&& visit) const;
+  // Includes the dead messages at first..last.
   template <class Function>
-  void for_each_unacked(Function&& visit) const;
+  void for_each_unacked(Function&& visit, Position first = 0, Position last = ~Position{0}) const;
   void record_ready_removed(Level level);
   // Adds an arrival mark, which records that the messages from the next position on arrived in the current second.
   void mark_arrival(const Now& now);
@@ -223,30 +202,24 @@ class FifoMessages final : public QueueMessages {
                                 std::vector<ChunkWrite>& writes);
   std::size_t page_out_range(Position first, Position last, std::size_t chunk_bytes, const Now& now,
                              std::vector<ChunkWrite>& writes);
-  // Drops the unacked, requeued and rejected messages at first..last from memory if may_leave(level, const
+  // Drops the unacked and requeued messages at first..last from memory if may_leave(level, const
   // QueuedMessage&) returns that a stored chunk contains them. Returns the bytes freed.
   template <class MayLeave>
   std::size_t drop_from_memory(Position first, Position last, MayLeave&& may_leave);
   void drop_stored(Level level, Position chunk);
-  void request_rejected(std::vector<ChunkRequest>& loads);
-  std::uint32_t load_rejected(Level level, Position chunk, const std::vector<StoredMessage>& messages,
-                              const Discard& discard);
-  void drop_stored_dead();
-  std::size_t page_out_dead(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
+  // Returns the bytes that are freed now or when the writes are done. The first `kept_bytes` of waiting messages stay.
+  std::size_t page_out_dead(std::size_t bytes_max, std::size_t kept_bytes, std::size_t chunk_bytes, const Now& now,
                             std::vector<ChunkWrite>& writes);
-  void request_dead(std::size_t bytes_ahead, std::vector<ChunkRequest>& loads);
-  std::uint32_t load_dead(Level level, Position chunk, const std::vector<StoredMessage>& messages);
 
   Position next_position_;
   ReadyMessages ready_;
   UnackedMessages unacked_;
-  ArrivalTimes arrivals_;                       // covers the unacked messages too, because they may be requeued
-  std::unique_ptr<RejectedMessages> rejected_;  // null: no rejected message waits to be dead-lettered
-  std::unique_ptr<DeadMessages> dead_;          // null: no dead letter is unconfirmed
-  std::unique_ptr<QueueStorage> storage_;       // null: nothing was ever stored
+  ArrivalTimes arrivals_;                  // covers the unacked messages too, because they may be requeued
+  std::unique_ptr<QueueStorage> storage_;  // null: nothing was ever stored
+  std::unique_ptr<DeadMessages> dead_;     // null: there are none; refers to storage_
   // One past the last message that was recovered, or that arrived flagged as redelivered.
   Position repeated_end_ = 1;
-  std::uint64_t memory_bytes_ = 0;  // footprints of all messages in memory
+  std::uint64_t memory_bytes_ = 0;  // footprints of the messages in memory, except for dead ones
   bool durable_;
   bool mirrored_ = false;  // writes records for mirrors
   bool consumed_ = false;
@@ -260,13 +233,11 @@ void FifoMessages::for_each_ready(Function&& visit) const {
 }
 
 template <class Function>
-void FifoMessages::for_each_unacked(Function&& visit) const {
+void FifoMessages::for_each_unacked(Function&& visit, Position first, Position last) const {
   unacked_.for_each([&](const UnackedMessage& delivery) {
     if (delivery.queued.message) visit(delivery.queued);
   });
-  if (rejected_ != nullptr)
-    for (const auto& [position, queued] : rejected_->in_memory) visit(queued);
-  if (dead_ != nullptr) dead_->for_each_in_memory(visit);
+  if (dead_ != nullptr) dead_->bodies().for_each(visit, first, last);
 }
 
 }  // namespace warren::broker

@@ -75,7 +75,7 @@ void FifoQueue::end_batch(const Now& now, QueueEffects& effects) {
   discard_expired_if_room(now.instant_ms, effects);
   // These gets wait for a chunk. If messages were requeued or the queue is empty by now, they may need none.
   if (!pending_gets_.empty()) reply_to_pending_gets(now, effects);
-  dead_lettering_.send(messages_, now.instant_ms, effects);
+  if (messages_.dead() != nullptr) messages_.end_dead_batch(effects);
   for (DeliveryRule* rule : rules()) rule->end_batch(consumers_.get(), now, effects);
   if (use_ != nullptr) end_use_batch(now, effects);
   if (messages_.keys() != nullptr) [[unlikely]]
@@ -101,7 +101,6 @@ void FifoQueue::apply_settings(const QueueSettings& settings, const Now& now, Qu
   dead_lettering_ = DeadLettering(settings);
   update_rules(settings, false, now);
   messages_.end_evictions();
-  messages_.mark_new_limits();
   on_head_changed(effects);
   discard_expired_if_room(now.instant_ms, effects);
   enforce_length_limit(effects);
@@ -110,7 +109,6 @@ void FifoQueue::apply_settings(const QueueSettings& settings, const Now& now, Qu
 Instant FifoQueue::next_deadline() const {
   Instant next = messages_.has_too_many_dead() ? kNever : messages_.ready().next_deadline();
   if (use_ != nullptr) next = std::min({next, use_->next_check(), deletion_due()});
-  if (messages_.dead() != nullptr) next = std::min(next, messages_.dead()->retry_at());
   if (deduplicator_ != nullptr && messages_.keys() != nullptr)
     next = std::min(next, deduplicator_->deadline(*messages_.keys()));
   for (const DeliveryRule* rule : rules()) next = std::min(next, rule->deadline());
@@ -119,7 +117,6 @@ Instant FifoQueue::next_deadline() const {
 
 void FifoQueue::on_deleted(QueueEffects& effects) {
   rules_.reset();
-  dead_lettering_.release(messages_, effects);
   messages_.clear(effects);
   for (const Get& get : std::exchange(pending_gets_, {})) {
     GetReply reply;
@@ -164,7 +161,7 @@ void FifoQueue::discard_expired(Instant now, QueueEffects& effects) {
   }
 }
 
-// A dead message keeps a record in memory until it is sent, but a ready one can be paged out completely. So while the
+// A dead message can need a record in memory, but a ready one can be paged out completely. So while the
 // dead messages are too many, expired ones stay ready. No client receives them.
 void FifoQueue::discard_expired_if_room(Instant now, QueueEffects& effects) {
   if (messages_.ready().next_deadline() > now || is_at_rest(effects.phase)) return;
@@ -288,9 +285,7 @@ std::uint32_t FifoQueue::on_chunk_loaded(Level level, Position chunk, const std:
                                          const Now& now, QueueEffects& effects) {
   if (messages_.chunks() == nullptr) return 0;
   effects.count_disk_reads(messages.size());
-  const std::uint32_t lost = messages_.on_chunk_loaded(level, chunk, messages, now, [&](QueuedMessage rejected) {
-    discard(std::move(rejected), DeathReason::rejected, effects);
-  });
+  const std::uint32_t lost = messages_.on_chunk_loaded(level, chunk, messages, now);
   on_head_changed(effects);
   enforce_length_limit(effects);
   discard_expired_if_room(now.instant_ms, effects);
@@ -324,13 +319,13 @@ std::size_t FifoQueue::remove_ready(Level level, std::span<const Removal> remova
 // ---- for operators ----
 
 QueueDepth FifoQueue::depth() const {
-  return {ready_count(), messages_.unacked().size() - held_back() + messages_.unconfirmed_dead()};
+  return {ready_count(), messages_.unacked().size() - held_back() + messages_.dead_count()};
 }
 
 QueueStats FifoQueue::stats() const {
   QueueStats stats;
   stats.ready = depth().ready;
-  stats.unconfirmed_dead = messages_.unconfirmed_dead();
+  stats.unconfirmed_dead = messages_.dead_count();
   stats.unacked = depth().unacked;
   stats.consumers = consumers();
   stats.ready_body_bytes = ready_body_bytes();

@@ -47,12 +47,8 @@ class FifoQueue final : public Queue {
   bool on_node_ended(NodeId node, const Now& now) override;
   void await_consumers(std::span<const NodeId> nodes, const Now& now) override;
   void count_unacked(std::map<SessionRef, std::uint64_t>& counts) const override;
-  bool set_dead_aside(Position position) override {
-    return messages_.dead() != nullptr && messages_.dead()->set_aside(position);
-  }
-  bool recall_dead(Position position) override {
-    return messages_.dead() != nullptr && messages_.dead()->recall(position);
-  }
+  DeadMessages* dead_messages() const override { return messages_.dead(); }
+  std::unique_ptr<DeadMessages> take_dead_messages() override { return messages_.take_dead(); }
 
   FifoMessages& messages() override { return messages_; }
   const FifoMessages& messages() const override { return messages_; }
@@ -154,7 +150,7 @@ class FifoQueue final : public Queue {
   FifoMessages::Demand demand() const;
   void enforce_length_limit(QueueEffects& effects);
   void discard_expired(Instant now, QueueEffects& effects);
-  // Like discard_expired(), but stops while the queue has too many dead messages (DeadMessages::is_full()).
+  // Like discard_expired(), but stops while the queue has too many dead messages (DeadMessages::Status).
   void discard_expired_if_room(Instant now, QueueEffects& effects);
   void discard(QueuedMessage queued, DeathReason reason, QueueEffects& effects) {
     dead_lettering_.discard(messages_, std::move(queued), reason, effects);

@@ -11,12 +11,15 @@ namespace {
 
 // Bytes of all levels that stay in memory for consumers.
 constexpr std::size_t kFrontKeptBytes = 64 << 10;
+// So many chunks of dead messages stay in memory for the dead-letter service, which reads them together.
+constexpr std::size_t kDeadChunksKept = 16;
 
 }  // namespace
 
 std::size_t FifoMessages::page_out(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                                    std::vector<ChunkWrite>& writes) {
-  std::size_t taken = page_out_dead(bytes_max, chunk_bytes, now, writes);
+  const bool has_dead = dead_ != nullptr && !dead_->status.may_end_soon;
+  std::size_t taken = has_dead ? page_out_dead(bytes_max, kDeadChunksKept * chunk_bytes, chunk_bytes, now, writes) : 0;
   const std::size_t front_bytes = std::min(consumed_ ? kFrontKeptBytes : 0, 2 * chunk_bytes) / ready_.level_count();
   std::size_t head_bytes = 0;
   for (std::size_t number = 0; number < ready_.level_count(); ++number) {
@@ -50,7 +53,8 @@ bool FifoMessages::is_demanded(Level level) const {
 std::size_t FifoMessages::evict(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                                 std::vector<ChunkWrite>& writes) {
   const ChunkIndex& chunks = storage().chunks();
-  std::size_t taken = 0;
+  const bool has_dead = dead_ != nullptr && !dead_->status.may_end_soon;
+  std::size_t taken = has_dead ? page_out_dead(bytes_max, 0, chunk_bytes, now, writes) : 0;
   Position first_unwritten = ~Position{0};
   Position last_unwritten = 0;
   for (std::size_t number = 0; number < ready_.level_count(); ++number) {
@@ -111,7 +115,7 @@ bool FifoMessages::flush_to_chunks(Position first, Position last, std::size_t by
   };
   for (std::size_t level = 0; level < ready_.level_count(); ++level)
     ready_.level(static_cast<Level>(level)).for_each_hot(take, first, last);
-  for_each_unacked(take);
+  for_each_unacked(take, first, last);
   if (storage_ == nullptr) return true;  // no message was taken
   return ChunkWriter(ref_.id, storage_->chunks(), writes).write(by_level, bytes_max, chunk_bytes);
 }
@@ -123,14 +127,15 @@ void FifoMessages::on_chunk_written(Level level, Position chunk) {
   ready_.level(level).on_chunk_written(chunk);
   memory_bytes_ -= hot_before - ready_.level(level).in_memory().bytes;
   drop_stored(level, chunk);
-  drop_stored_dead();
+  if (dead_ != nullptr) dead_->bodies().on_chunk_written(level, chunk);
 }
 
 bool FifoMessages::request_chunks(const ReadAhead& ahead, std::vector<ChunkRequest>& loads) {
   if (storage_ == nullptr) return false;
-  bool left_out = !ahead.for_dead && (rejected_ != nullptr || (dead_ != nullptr && dead_->may_need_chunks()));
-  if (ahead.for_dead) request_rejected(loads);
-  if (ahead.for_dead) request_dead(ahead.bytes, loads);
+  if (dead_ != nullptr && ahead.for_dead) dead_->request_chunks(ahead.bytes, ref_, loads);
+  bool left_out = dead_ != nullptr && dead_->needs_chunks();
+  // Expired messages that were read now would only be paged out again.
+  if (dead_ != nullptr && dead_->is_behind() && !ahead.wanted && demand_ == Demand::none) return left_out;
   for (std::size_t number = ready_.level_count(); number-- > 0;) {
     const auto at = static_cast<Level>(number);
     PriorityLevel& level = ready_.level(at);
@@ -150,9 +155,11 @@ bool FifoMessages::request_chunks(const ReadAhead& ahead, std::vector<ChunkReque
 }
 
 std::uint32_t FifoMessages::on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages,
-                                            const Now& now, const Discard& discard) {
+                                            const Now& now) {
   if (storage_ == nullptr) return 0;
-  const std::uint32_t lost_dead = load_dead(level, chunk, messages);
+  const std::vector<Position> lost_dead =
+      dead_ == nullptr ? std::vector<Position>() : dead_->bodies().on_chunk_loaded(level, chunk, messages);
+  for (const Position position : lost_dead) remove_paged(level, position);
   std::vector<QueuedMessage> loaded;
   loaded.reserve(messages.size());
   for (const StoredMessage& one : messages) {
@@ -160,13 +167,12 @@ std::uint32_t FifoMessages::on_chunk_loaded(Level level, Position chunk, const s
     loaded.push_back({one.message, one.position, one.redelivered || storage_->was_delivered(level, one.position),
                       to_instant(one.deadline, now)});
   }
-  const std::uint32_t lost_rejected = load_rejected(level, chunk, messages, discard);
   const std::size_t hot_before = ready_.in_memory().bytes;
   const PriorityLevel::MissingMessages lost =
       ready_.on_chunk_loaded(level, chunk, storage_->chunks().last_of(level, chunk), std::move(loaded));
   memory_bytes_ += ready_.in_memory().bytes - hot_before;
   for (const auto& [first, last] : lost.ranges) remove_missing(level, first, last, messages);
-  return lost.messages + lost_rejected + lost_dead;
+  return lost.messages + static_cast<std::uint32_t>(lost_dead.size());
 }
 
 void FifoMessages::remove_missing(Level level, Position first, Position last,

@@ -1,11 +1,8 @@
-// Paging of messages that are or were unacked: also of requeued, rejected and dead ones.
+// Paging of messages that are or were unacked: also of requeued and dead ones.
 #include <algorithm>
-#include <iterator>
-#include <map>
 #include <optional>
 #include <utility>
 
-#include "base/check.hpp"
 #include "broker/queue/fifo/cold_ranges.hpp"
 #include "broker/queue/fifo/fifo_messages.hpp"
 
@@ -21,7 +18,8 @@ std::size_t FifoMessages::requeued_front_bytes() const { return consumed_ ? kReq
 
 std::size_t FifoMessages::page_out_unacked(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                                            std::vector<ChunkWrite>& writes) {
-  std::size_t taken = 0;
+  const bool has_dead = dead_ != nullptr && dead_->status.may_end_soon;
+  std::size_t taken = has_dead ? page_out_dead(bytes_max, 0, chunk_bytes, now, writes) : 0;
   while (taken < bytes_max && unacked_.has_in_memory()) {
     const UnackedMessages::Span span = unacked_.next_in_memory(chunk_bytes);
     const std::size_t more = page_out_range(span.first, span.last, chunk_bytes, now, writes);
@@ -64,12 +62,12 @@ std::size_t FifoMessages::page_out_range(Position first, Position last, std::siz
     for (std::size_t level = 0; level < by_level.size(); ++level)
       for (const StoredMessage& one : by_level[level]) last_taken[level] = std::max(last_taken[level], one.position);
     // A chunk must not span ready messages. There are none before a dead message if a later message was delivered.
-    dead_->for_each_in_memory([&](const QueuedMessage& queued) {
+    const auto take = [&](const QueuedMessage& queued) {
       const Level level = level_of(queued);
-      if (queued.position >= first && queued.position < last_taken[level] &&
-          !chunks.find_holding(level, queued.position))
+      if (queued.position < last_taken[level] && !chunks.find_holding(level, queued.position))
         by_level[level].push_back(to_stored_message(queued, now));
-    });
+    };
+    dead_->bodies().for_each(take, first, last);
   }
   const std::size_t before = writes.size();
   (void)ChunkWriter(ref_.id, storage().chunks(), writes).write(by_level, ~std::size_t{0}, chunk_bytes);
@@ -97,9 +95,6 @@ std::size_t FifoMessages::drop_from_memory(Position first, Position last, MayLea
       return true;
     });
   }
-  if (rejected_ != nullptr)
-    taken += rejected_->page_out(first, last,
-                                 [&](const QueuedMessage& queued) { return may_leave(level_of(queued), queued); });
   memory_bytes_ -= taken;
   return taken;
 }
@@ -113,89 +108,16 @@ void FifoMessages::drop_stored(Level level, Position chunk) {
   });
 }
 
-void FifoMessages::request_rejected(std::vector<ChunkRequest>& loads) {
-  if (rejected_ == nullptr || rejected_->requested_chunk) return;
-  const auto [level, position] = rejected_->waiting.front();
-  const Position chunk = storage_->chunks().find_holding(level, position).value_or(0);
-  rejected_->requested_chunk = {level, chunk};
-  loads.push_back({ref_, level, chunk});
-}
-
-std::uint32_t FifoMessages::load_rejected(Level level, Position chunk, const std::vector<StoredMessage>& messages,
-                                          const Discard& discard) {
-  std::uint32_t lost = 0;
-  if (rejected_ == nullptr || rejected_->requested_chunk != std::pair(level, chunk)) return lost;
-  rejected_->requested_chunk.reset();
-  for (Ring<RejectedMessages::Location>& waiting = rejected_->waiting; !waiting.empty(); waiting.pop_front()) {
-    const auto [at, position] = waiting.front();
-    if (auto node = rejected_->in_memory.extract(position); !node.empty()) {
-      discard(std::move(node.mapped()));
-      continue;
-    }
-    if (at != level || storage_->chunks().find_holding(level, position) != chunk) return lost;
-    const auto found = std::ranges::lower_bound(messages, position, {}, &StoredMessage::position);
-    if (found == messages.end() || found->position != position) {
-      remove_paged(level, position);
-      ++lost;
-      continue;
-    }
-    memory_bytes_ += found->message->footprint_bytes();
-    discard({found->message, position, 1});
-  }
-  rejected_.reset();
-  return lost;
-}
-
-// ---- dead messages ----
-
-void FifoMessages::drop_stored_dead() {
-  if (dead_ == nullptr) return;
-  const ChunkIndex& chunks = storage().chunks();
-  memory_bytes_ -= dead_->drop_stored([&](const DeadMessage& dead) {
-    const std::optional<Position> chunk = chunks.find_holding(dead.level, dead.queued.position);
-    return chunk && chunks.is_stored(dead.level, *chunk);
-  });
-}
-
-std::size_t FifoMessages::page_out_dead(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
-                                        std::vector<ChunkWrite>& writes) {
-  if (dead_ == nullptr) return 0;
-  drop_stored_dead();
-  Position first = ~Position{0};
-  Position last = 0;
-  const std::size_t bytes = dead_->next_to_drop(bytes_max, [&](const DeadMessage& dead) {
-    if (storage().chunks().find_holding(dead.level, dead.queued.position)) return;
-    first = std::min<Position>(first, dead.queued.position);
-    last = std::max<Position>(last, dead.queued.position);
-  });
+std::size_t FifoMessages::page_out_dead(std::size_t bytes_max, std::size_t kept_bytes, std::size_t chunk_bytes,
+                                        const Now& now, std::vector<ChunkWrite>& writes) {
+  const DeadBodies::Surplus surplus = dead_->page_out(bytes_max, kept_bytes);
+  const std::size_t before = writes.size();
   // Includes all messages in between, because chunks must not overlap.
-  if (first <= last) flush_to_chunks(first, last, bytes_max, chunk_bytes, now, writes);
-  return bytes;
-}
-
-void FifoMessages::request_dead(std::size_t bytes_ahead, std::vector<ChunkRequest>& loads) {
-  if (dead_ == nullptr) return;
-  dead_->read_ahead(bytes_ahead, [&](const DeadMessage& dead) {
-    const std::optional<Position> chunk = storage().chunks().find_holding(dead.level, dead.queued.position);
-    WARREN_CHECK(chunk, "a message that is not in memory is in a chunk");
-    const bool is_requested = !loads.empty() && loads.back().queue == ref_ && loads.back().level == dead.level &&
-                              loads.back().first == *chunk;
-    if (!is_requested) loads.push_back({ref_, dead.level, *chunk});
-  });
-}
-
-std::uint32_t FifoMessages::load_dead(Level level, Position chunk, const std::vector<StoredMessage>& messages) {
-  if (dead_ == nullptr) return 0;
-  std::uint32_t lost = 0;
-  const ChunkIndex& chunks = storage().chunks();
-  const auto in_chunk = [&](const DeadMessage& dead) {
-    return chunks.find_holding(level, dead.queued.position) == chunk;
-  };
-  memory_bytes_ += dead_->on_chunk_loaded(level, messages, in_chunk, [&](const DeadMessage& dead) {
-    storage().on_removed(level, dead.queued.position, durable_);
-    ++lost;
-  });
-  return lost;
+  if (surplus.unwritten)
+    flush_to_chunks(surplus.unwritten->first, surplus.unwritten->last, bytes_max, chunk_bytes, now, writes);
+  std::size_t taken = surplus.freed_bytes;
+  for (std::size_t i = before; i < writes.size(); ++i) taken += footprint_bytes(writes[i]);
+  return taken;
 }
 
 }  // namespace warren::broker

@@ -57,9 +57,6 @@ class QueueStorage {
 
   ChunkIndex& chunks() { return chunks_; }
   const ChunkIndex& chunks() const { return chunks_; }
-  // The position of the first message that arrived under the queue's current limits. It is not persisted.
-  Position limits_from() const { return limits_from_; }
-  void set_limits_from(Position position) { limits_from_ = position; }
   // Whether this message or a later one of its level was delivered.
   bool was_delivered(Level level, Position position) const {
     return level < delivered_.size() && position <= delivered_[level];
@@ -140,7 +137,6 @@ class QueueStorage {
   }
 
   ChunkIndex chunks_;
-  Position limits_from_ = 0;
   Position recorded_arrival_ = 0;  // position of the last arrival mark that was written to the WAL
   std::unique_ptr<Counted> counted_;
   std::vector<Run> removed_;

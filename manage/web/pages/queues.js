@@ -57,6 +57,7 @@ const listColumns = (problems) => [
   { title: "Ready", sort: "messages_ready", numeric: true, cell: (queue) => count(queue.messages_ready) },
   { title: "Oldest", sort: "oldest_message_age_s", numeric: true, cell: (queue) => [oldestOf(queue), m(".muted.forecast", forecastOf(queue))] },
   { title: "Unacked", sort: "messages_unacknowledged", numeric: true, optional: true, cell: (queue) => count(queue.messages_unacknowledged) },
+  { title: "Dead letters", sort: "messages_dlx", numeric: true, hidden: true, cell: (queue) => count(queue.messages_dlx) },
   { title: "Consumers", sort: "consumers", numeric: true, optional: true, cell: (queue) => count(queue.consumers) },
   { title: "Consumer capacity", sort: "consumer_capacity", numeric: true, hidden: true, cell: (queue) => percent(queue.consumer_capacity) },
   { title: "Message bytes", sort: "message_bytes", numeric: true, hidden: true, cell: (queue) => bytes(queue.message_bytes) },
@@ -117,6 +118,7 @@ const tilesView = (queue) => tiles({
   ...(queue.type === "stream"
     ? { Messages: count(queue.messages_ready), "Oldest unread": oldestOf(queue) }
     : { Ready: count(queue.messages_ready), Oldest: oldestOf(queue), Forecast: forecastOf(queue) ?? seconds(null), Unacked: count(queue.messages_unacknowledged) }),
+  ...(queue.messages_dlx ? { "Dead letters": count(queue.messages_dlx) } : {}),
   "Message bytes": bytes(queue.message_bytes),
   Consumers: count(queue.consumers),
 });
@@ -124,7 +126,7 @@ const tilesView = (queue) => tiles({
 /** @param {Queue} queue @param {Unacked[] | string} unacked or why they are not known @param {LocalTable} table */
 function unackedView(queue, unacked, table) {
   if (typeof unacked === "string") return section("Unacked messages", m("p.muted", unacked));
-  const isPart = unacked.length < (queue.messages_unacknowledged ?? 0);
+  const isPart = unacked.length < (queue.messages_unacknowledged ?? 0) - (queue.messages_dlx ?? 0);
   const names = new Map(queue.consumer_details?.map((consumer) => [consumer.channel_details.connection_name, consumerName(consumer)]));
   const rows = unacked.map((one) => ({ ...one, label: names.get(one.connection_name) ?? one.connection_name }));
   return section("Unacked messages", table.view(UNACKED_COLUMNS, rows),

@@ -40,11 +40,11 @@ struct Flushed {
 
 Flushed flush_all(BatchConfirms& confirms) {
   std::vector<AddressedEvent> events, events_when_durable;
-  std::vector<DeadLetter> dead_letters;
+  std::vector<RejectedPublish> rejected_publishes;
   std::vector<DeletionRequest> deletions;
   std::vector<ChunkKey> erased_chunks;
   WalRecordWriter wal;
-  QueueEffects effects{events, dead_letters, deletions, wal, events_when_durable, erased_chunks};
+  QueueEffects effects{events, rejected_publishes, deletions, wal, events_when_durable, erased_chunks};
   confirms.flush(effects);
   return {text_of(events), text_of(events_when_durable)};
 }

@@ -134,14 +134,27 @@ struct QueueFixture {
     }
     return keys;
   }
-  // Returns the routing keys and reasons of the dead letters since the last call: "a:maxlen b:expired".
+  // Acts as the dead-letter service, whose targets confirm at once, and ends the batch. Returns the routing keys and
+  // reasons of the rejected publishes and of the dead messages up to a paged-out one: "a:maxlen b*:expired".
   std::string take_dead_letters() {
     static constexpr std::string_view kNames[] = {"rejected", "expired", "maxlen", "delivery_limit"};
     std::string keys;
-    for (const DeadLetter& letter : std::exchange(dead_letters, {})) {
-      append_key(keys, *letter.message, false);
-      keys += ':' + std::string(kNames[static_cast<std::size_t>(letter.reason)]);
+    for (const RejectedPublish& rejected : std::exchange(rejected_publishes, {})) {
+      append_key(keys, *rejected.message, false);
+      keys += ":maxlen";
     }
+    if (queue.dead_messages() == nullptr) return keys;
+    end_batch();
+    for (DeadMessages* dead = queue.dead_messages(); dead != nullptr && dead->can_take_waiting();) {
+      const DeadMessages::Next next = dead->next();
+      if (next.is_paged_out) break;
+      const DeadMessage taken = dead->take();
+      dead->end_claim(taken.position, DeadMessages::Outcome::confirmed);
+      if (!next.message) continue;
+      append_key(keys, *next.message, taken.is_repeated);
+      keys += ':' + std::string(kNames[static_cast<std::size_t>(taken.reason)]);
+    }
+    end_batch();
     return keys;
   }
   static void append_key(std::string& keys, const Message& message, bool redelivered) {
@@ -151,12 +164,12 @@ struct QueueFixture {
   }
 
   std::vector<AddressedEvent> events;
-  std::vector<DeadLetter> dead_letters;
+  std::vector<RejectedPublish> rejected_publishes;
   std::vector<DeletionRequest> deletions;
   WalRecordWriter wal;
   std::vector<AddressedEvent> events_when_durable;
   std::vector<ChunkKey> erased_chunks;
-  QueueEffects effects{events, dead_letters, deletions, wal, events_when_durable, erased_chunks};
+  QueueEffects effects{events, rejected_publishes, deletions, wal, events_when_durable, erased_chunks};
   Now now{1000, 50};
   FifoQueue queue;
 };

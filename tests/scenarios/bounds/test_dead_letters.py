@@ -1,10 +1,11 @@
-"""Dead messages that have left their queue and wait for their turn still become dead letters."""
+"""Dead messages that wait for their turn or their target still become dead letters."""
 
 import pathlib
 import re
 
 import pytest
 
+from tests.support.doctor import find
 from tests.support.tenant.products import MB, PATIENCE_S, call, confirming, count_of, publish
 from tests.support.waiting import wait_for
 
@@ -123,7 +124,7 @@ def test_letters_that_were_held_do_not_wait_for_a_full_target(cluster):
     wait_for(lambda: is_empty in a.rows("list_queues", "name", "messages"), PATIENCE_S, "the source is empty")
 
 
-def test_held_letters_are_dropped_when_their_policy_is_cleared(cluster):
+def test_held_letters_leave_when_their_policy_is_cleared(cluster):
     a, b, _ = cluster.form("disc", "disc", "disc", options=("--shards", "1"))
     b.declare(queue="far", durable=True)
     a.ctl("set_policy", "dead", "^source$", '{"dead-letter-exchange": "", "dead-letter-routing-key": "far"}')
@@ -200,3 +201,72 @@ def test_a_long_route_delays_no_other_client(cluster, way):
     observer = node.channel()
     assert [count_of(observer, "target") for _ in range(10)] == [0] * 10
     wait_for(lambda: count_of(observer, "target") == 1, PATIENCE_S, "the message arrives")
+
+
+def numbered(count):
+    return [b"%06d" % number for number in range(count)]
+
+
+def test_a_length_limit_keeps_all_its_dead_letters_in_order(cluster):
+    """They are more than the memory for ready messages holds."""
+    node = cluster.node("a", "--shards", "1", *cluster.configured("vm_memory_high_watermark.absolute = 100MB")).start()
+    channel = confirming(node, {})
+    call(channel, "queue.declare", queue="dead", durable=True)
+    node.ctl("set_policy", "full", "^dead$", '{"max-length": 0, "overflow": "reject-publish"}')
+    arguments = {"x-max-length": 0, "x-dead-letter-exchange": "", "x-dead-letter-routing-key": "dead"}
+    call(channel, "queue.declare", queue="source", durable=True, arguments=arguments)
+    bodies = [body + bytes(1000) for body in numbered(20_000)]
+    for body in bodies:
+        channel.publish("source", body, delivery_mode=2)
+    assert all(channel.outcomes(len(bodies), PATIENCE_S))
+    assert {"name": "source", "messages_ready": 0, "messages_dlx": len(bodies)} in node.rows("list_queues", "name", "messages_ready", "messages_dlx")
+    node.ctl("clear_policy", "full")
+    channel.consume("dead")
+    channel.expect_bodies(*bodies)
+
+
+def test_a_paused_target_delays_no_transient_letters_for_another(cluster):
+    a, b, _ = cluster.form("disc", "disc", "disc", options=("--shards", "1"))
+    b.declare(queue="far", durable=True)
+    channel = confirming(a, {})
+    call(channel, "queue.declare", queue="near")
+    call(channel, "queue.declare", queue="retries", arguments={"x-message-ttl": 0, "x-dead-letter-exchange": ""})
+    call(channel, "queue.bind", queue="retries", exchange="amq.fanout")
+    b.freeze()
+    for key in ["far"] * 100 + ["near"]:
+        channel.publish(key, bytes(MB), "amq.fanout", delivery_mode=1)
+    wait_for(lambda: count_of(a.channel(), "near") == 1, PATIENCE_S, "the letter for this node arrives")
+    b.thaw()
+    wait_for(lambda: count_of(confirming(a, {}), "far") == 100, PATIENCE_S, "the other letters arrive")
+
+
+def test_due_messages_wait_for_a_full_queue_in_order(cluster):
+    node = cluster.node("a", "--shards", "1", *cluster.configured("vm_memory_high_watermark.absolute = 100MB")).start()
+    channel = confirming(node, {})
+    call(channel, "exchange.declare", exchange="later", type="x-delayed-message", durable=True, arguments={"x-delayed-type": "direct"})
+    for queue in ("full", "healthy"):
+        call(channel, "queue.declare", queue=queue, durable=True)
+        call(channel, "queue.bind", queue=queue, exchange="later", routing_key=queue)
+    node.ctl("set_policy", "full", "^full$", '{"max-length": 0, "overflow": "reject-publish"}')
+    bodies = [body + bytes(4000) for body in numbered(5000)]
+    for key, body in [("full", body) for body in bodies] + [("healthy", b"m")]:
+        channel.publish(key, body, "later", delivery_mode=2, headers={"x-delay": 1})
+    assert all(channel.outcomes(len(bodies) + 1, PATIENCE_S))
+    wait_for(lambda: count_of(channel, "healthy") == 1, what="the message for the healthy queue arrives")
+    node.ctl("clear_policy", "full")
+    channel.consume("full")
+    channel.expect_bodies(*bodies)
+
+
+def test_operators_see_the_dead_letters_that_a_queue_holds(cluster):
+    node = cluster.node("a").start()
+    channel = confirming(node, {})
+    call(channel, "queue.declare", queue="full", durable=True, arguments={"x-max-length": 1, "x-overflow": "reject-publish"})
+    declare_dying(channel, "source", "full")
+    for _ in range(4):
+        publish(channel, b"m", "source", delivery_mode=2)
+    wait_for(lambda: find(node, "dead_letters_blocked"), what="doctor reports the dead letters")
+    (problem,) = find(node, "dead_letters_blocked")
+    assert re.match(r"Queue 'source' .* holding 3 dead letters .* waits for queue 'full' .* it is full", problem["text"])
+    channel.send("queue.delete", queue="source", if_empty=True)
+    assert channel.expect("channel.close").reply_code == 406

@@ -50,7 +50,7 @@ def test_letters_for_a_stuck_target_outlive_their_source_and_its_policy(cluster,
     for key in ["stuck"] * STUCK_LETTERS + ["healthy"]:
         channel.publish(key, b"m", "amq.fanout", delivery_mode=2)
     assert all(channel.outcomes(STUCK_LETTERS + 1, PATIENCE_S))
-    wait_for(lambda: count_of(channel, "healthy") == 1, what="the letters for the stuck queue are set aside")
+    wait_for(lambda: count_of(channel, "healthy") == 1, what="the letters for the stuck queue are parked")
 
     node.ctl(*command)
     node.ctl("clear_policy", "full")

@@ -3,7 +3,6 @@
 #include <fmt/core.h>
 
 #include "amqp/properties.hpp"
-#include "broker/queue/delayed/delay_headers.hpp"
 #include "shard/storage/store_codec.hpp"
 #include "tests/shard/disk_node.hpp"
 
@@ -144,10 +143,11 @@ TEST_CASE("a full queue gets its delayed messages later, and the other queue get
   DelayFixture at(storage, kDefaultThresholds);
   at.add_queue("full", {{{"x-max-length", 30}, {"x-overflow", "reject-publish"}}});
   constexpr std::size_t kPadding = 100'000;
-  constexpr std::size_t kCount = 40 + broker::kDueWeightMax / kPadding;
+  constexpr std::size_t kCount = 120;  // more than may be in flight
   const auto take = [&](std::string_view queue) { return std::ranges::count(at.node.get_all(at.client, queue), 'm'); };
   for (std::size_t i = 0; i < kCount; ++i) at.publish("m", 500, kPadding);
   at.pass(1000);
+  at.pass(0);  // a step routes only a few messages with such headers
   CHECK(take("q") == kCount);
   CHECK(at.held().stats().ready == kCount - 30);
   CHECK(at.held().stats().overdue_ms > 400);

@@ -23,7 +23,6 @@ TEST_CASE("the thresholds keep their order, however little memory a shard has") 
     const Thresholds found =
         divide_memory({}, {.watermark_bytes = watermark, .other_bytes = watermark / 2, .shards = 4});
     CHECK(found.own_credit_bytes < found.barrier_bytes());
-    CHECK(found.dead_light_line_bytes < found.dead_lines_bytes);
     CHECK(found.ready_bytes <= found.unacked_bytes);
     CHECK(found.deferred_bytes <= found.catch_up_bytes);
   }

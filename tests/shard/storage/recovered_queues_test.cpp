@@ -43,9 +43,6 @@ ExpectedMessages expected_messages(const QueueModel& model) {
     if (held.message.message->traits().persistent)
       all[model.ready_key(position, *held.message.message)] = {position,
                                                                std::string(held.message.message->routing_key()), true};
-  // Their dead letters were not published.
-  for (const auto& [place, one] : model.rejected())
-    if (one.message->traits().persistent) all[place] = {place.second, std::string(one.message->routing_key()), true};
   return all;
 }
 
@@ -128,13 +125,13 @@ struct RestartedQueue {
   QueueDisk::Store store;
   Now now;
   std::vector<AddressedEvent> events;
-  std::vector<DeadLetter> dead_letters;
+  std::vector<RejectedPublish> rejected_publishes;
   std::vector<DeletionRequest> deletions;
   WalRecordWriter wal;
   std::vector<AddressedEvent> events_when_durable;
   std::vector<ChunkKey> erased_chunks;
   std::vector<ChunkRequest> loads;
-  QueueEffects effects{events, dead_letters, deletions, wal, events_when_durable, erased_chunks};
+  QueueEffects effects{events, rejected_publishes, deletions, wal, events_when_durable, erased_chunks};
   FifoQueue queue;
 };
 

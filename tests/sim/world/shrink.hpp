@@ -19,9 +19,8 @@ inline void shrink(shard::Thresholds& thresholds, Rng& rng) {
   };
   using T = shard::Thresholds;
   for (const auto bytes : {&T::incomplete_bytes, &T::unsynced_bytes, &T::stalled_disk_bytes, &T::catch_up_bytes,
-                           &T::deferred_bytes, &T::merge_bytes, &T::dead_lines_bytes, &T::dead_light_line_bytes,
-                           &T::dead_held_line_bytes, &T::dead_unconfirmed_bytes, &T::dead_aside_bytes,
-                           &T::dead_backlog_bytes, &T::session_backlog_bytes, &T::provisional_bytes})
+                           &T::deferred_bytes, &T::merge_bytes, &T::dead_in_flight_bytes, &T::dead_record_bytes,
+                           &T::dead_orphan_bytes, &T::session_backlog_bytes, &T::provisional_bytes})
     divide(bytes);
   for (const auto value : {&T::window_bytes, &T::own_credit_bytes, &T::route_units}) divide(value);
 }

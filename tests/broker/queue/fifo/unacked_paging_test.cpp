@@ -127,6 +127,7 @@ TEST_CASE("the messages of a corrupt chunk are counted as lost when they are req
   CHECK(back.queue.stats().ready == 0);
   PagedOutFixture dead(3, dead_lettering_settings());
   dead.ack(1, 3, AckOutcome::rejected);
+  CHECK(dead.take_dead_letters() == "");
   dead.load_chunk(true);
   CHECK(dead.lost_messages == 3);
   CHECK(dead.take_dead_letters() == "");

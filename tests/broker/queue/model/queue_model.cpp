@@ -17,22 +17,22 @@ bool same_messages(const Message& a, const Message& b) {
 }  // namespace
 
 std::string QueueModel::check_command(const QueueCommand& command, Instant now,
-                                      const std::vector<AddressedEvent>& events, DeadLetters& dead_letters) {
-  start_check(now, events, dead_letters);
+                                      const std::vector<AddressedEvent>& events, RejectedPublishes& rejected) {
+  start_check(now, events, rejected);
   std::visit([&](const auto& one) { on(one); }, command);
   return finish_check();
 }
 
 std::string QueueModel::check_end_of_batch(Instant now, const std::vector<AddressedEvent>& events,
-                                           DeadLetters& dead_letters) {
-  start_check(now, events, dead_letters);
+                                           RejectedPublishes& rejected) {
+  start_check(now, events, rejected);
   if (std::exchange(has_requeued_, false)) {
     expire();
     deliver_ready();
   }
   expire();
   reply_to_pending_gets();
-  send_dead_letters();
+  remove_finished_dead();
   end_use_batch();
   if (take_confirms(events) != std::exchange(confirms_, {})) set_error("other confirms");
   return finish_check();
@@ -54,16 +54,18 @@ QueueModel::ConfirmLists QueueModel::take_confirms(const std::vector<AddressedEv
 }
 
 std::string QueueModel::check_loaded(Instant now, const std::vector<AddressedEvent>& events,
-                                     DeadLetters& dead_letters) {
-  start_check(now, events, dead_letters);
+                                     RejectedPublishes& rejected) {
+  start_check(now, events, rejected);
   reply_to_pending_gets();
   deliver_ready();
   return finish_check();
 }
 
-std::string QueueModel::check_tick(Instant now, const std::vector<AddressedEvent>& events, DeadLetters& dead_letters) {
-  start_check(now, events, dead_letters);
+std::string QueueModel::check_tick(Instant now, const std::vector<AddressedEvent>& events,
+                                   RejectedPublishes& rejected) {
+  start_check(now, events, rejected);
   expire();
+  remove_finished_dead();
   end_use_batch();
   return finish_check();
 }
@@ -79,7 +81,8 @@ void QueueModel::on(const Enqueue& enqueue) {
   if (limited) expire();
   if (settings_.overflow != Overflow::drop_head &&
       is_over_limit(ready_.size() + 1, ready_bytes() + enqueue.message->body_bytes())) {
-    if (settings_.overflow == Overflow::reject_publish_dlx) discard(0, {enqueue.message}, DeathReason::maxlen);
+    if (settings_.overflow == Overflow::reject_publish_dlx && settings_.dead_letter)
+      rejected_keys_.emplace_back(enqueue.message->routing_key());
     return answer(false);
   }
   const bool durable = settings_.durable && enqueue.message->traits().persistent;
@@ -151,7 +154,7 @@ void QueueModel::reply_to_get(const Get& get) {
   const auto [place, message] = *ready_.begin();
   ready_.erase(ready_.begin());
   if (!answer.message || !same_messages(*answer.message, *message.message) || answer.position != place.second ||
-      answer.redelivered != message.redelivered || answer.remaining != ready_.size())
+      !is_flag_right(answer.redelivered, place.second, message) || answer.remaining != ready_.size())
     set_error("get gave something else");
   delivery_order_.on_delivered(level_of(message), place.second);
   if (!get.no_ack) unacked_[place.second] = {message, get.session, get.channel};
@@ -171,16 +174,13 @@ void QueueModel::on(const Ack& ack) {
   const std::set<Position> late = find_late(ack);
   for (auto at = unacked_.lower_bound(ack.first); at != unacked_.end() && at->first <= ack.last;) {
     ModelUnacked& one = at->second;
-    if (one.session != ack.session || one.channel != ack.channel || one.awaits_dead_letter) {
+    if (one.session != ack.session || one.channel != ack.channel || one.session == kDeadLetters) {
       ++at;
       continue;
     }
     any = true;
     if (auto consumer = consumers_.find(one.consumer); consumer != consumers_.end()) --consumer->second.unacked;
-    if (ack.outcome == AckOutcome::rejected && awaits_dead_letter_confirm(one.message))
-      discard(at->first, one.message, DeathReason::rejected);
-    else if (ack.outcome == AckOutcome::rejected && settings_.dead_letter)
-      rejected_.emplace_back(ready_key(at->first, *one.message.message), one.message);
+    if (ack.outcome == AckOutcome::rejected) discard(at->first, one.message, DeathReason::rejected);
     if (ack.outcome == AckOutcome::requeued || late.contains(at->first)) one.message.redelivered = true;
     if (ack.outcome == AckOutcome::requeued || ack.outcome == AckOutcome::undelivered) {
       ready_[ready_key(at->first, *one.message.message)] = one.message;
@@ -243,7 +243,7 @@ void QueueModel::on(const Delete& del) {
   const bool has_unacked =
       std::ranges::any_of(unacked_, [](const auto& one) { return one.second.session != kDeadLetters; });
   const bool is_in_use = del.if_unused && (!consumers_.empty() || (del.if_empty && has_unacked));
-  if (!is_in_use && !(del.if_empty && !ready_.empty())) {
+  if (!is_in_use && !(del.if_empty && (!ready_.empty() || has_waiting_dead()))) {
     ++deletion_requests_;
     return;
   }
@@ -252,33 +252,21 @@ void QueueModel::on(const Delete& del) {
   if (answer.status != verdict || answer.ready != ready_.size()) set_error("delete got another reply");
 }
 
-void QueueModel::start_check(Instant now, const std::vector<AddressedEvent>& events, DeadLetters& dead_letters) {
+void QueueModel::start_check(Instant now, const std::vector<AddressedEvent>& events, RejectedPublishes& rejected) {
   now_ = now;
   events_ = &events;
   next_event_ = 0;
-  dead_letters_ = &dead_letters;
-  death_reasons_.clear();
+  rejected_publishes_ = &rejected;
+  rejected_keys_.clear();
   error_.clear();
 }
 
 std::string QueueModel::finish_check() {
   unacked_.merge(discarded_);
   if (next_event_ != events_->size()) set_error("more events than predicted");
-  std::vector<std::pair<std::string, DeathReason>> seen;
-  for (const DeadLetter& letter : *dead_letters_) {
-    if (letter.reason != DeathReason::rejected)
-      seen.emplace_back(letter.message->routing_key(), letter.reason);
-    else if (rejected_.empty() || !same_messages(*rejected_.front().second.message, *letter.message))
-      set_error("another message was rejected");
-    else
-      rejected_.pop_front();
-  }
-  if (!allows_delays_ && !rejected_.empty()) set_error("a rejected message was not dead-lettered");
-  // Heads of several priorities that expire together may be dropped in any order.
-  std::sort(seen.begin(), seen.end());
-  std::sort(death_reasons_.begin(), death_reasons_.end());
-  if (seen != death_reasons_) set_error("other dead letters");
-  dead_letters_->clear();
+  const auto key_of = [](const RejectedPublish& one) { return one.message->routing_key(); };
+  if (!std::ranges::equal(*rejected_publishes_, rejected_keys_, {}, key_of)) set_error("other rejected publishes");
+  rejected_publishes_->clear();
   return error_;
 }
 
@@ -297,8 +285,9 @@ const Event& QueueModel::take_event(const char* kind) {
 bool QueueModel::deliver(Position position, ModelMessage message) {
   const Delivery& delivery = take_event<Delivery>("delivery");
   if (!delivery.message || !same_messages(*delivery.message, *message.message) || delivery.position != position ||
-      delivery.redelivered != message.redelivered) {
-    set_error("another message was delivered");
+      !is_flag_right(delivery.redelivered, position, message)) {
+    set_error("another message was delivered: " + std::to_string(delivery.position) +
+              (delivery.redelivered ? "*" : "") + " instead of " + std::to_string(position));
     return false;
   }
   auto chosen = consumers_.find(delivery.consumer.value);
@@ -328,9 +317,7 @@ bool QueueModel::deliver(Position position, ModelMessage message) {
 
 void QueueModel::deliver_ready(std::uint32_t most) {
   for (; most > 0 && !has_requeued_ && !ready_.empty() && has_ready_consumer() && error_.empty(); --most) {
-    const bool comes = next_event_ < events_->size() &&
-                       std::holds_alternative<Delivery>((*events_)[next_event_].event) &&
-                       (*events_)[next_event_].to != kDeadLetters;
+    const bool comes = next_event_ < events_->size() && std::holds_alternative<Delivery>((*events_)[next_event_].event);
     if (allows_delays_ && !comes) return;
     const auto [place, message] = *ready_.begin();
     ready_.erase(ready_.begin());
@@ -341,31 +328,37 @@ void QueueModel::deliver_ready(std::uint32_t most) {
   }
 }
 
+// A dead message is held like a delivery, whose channel number is the reason.
 void QueueModel::discard(Position position, const ModelMessage& message, DeathReason reason) {
   if (!settings_.dead_letter) return;
-  if (position == 0 || !awaits_dead_letter_confirm(message))
-    return (void)death_reasons_.emplace_back(message.message->routing_key(), reason);
-  awaiting_dead_letter_.push_back(position);
-  discarded_[position] = {message, kDeadLetters, {0, static_cast<ChannelNumber>(reason)}, 0, true};
+  ++dead_count_;
+  if (settings_.durable && message.message->traits().persistent)
+    last_dead_[level_of(message)] = std::max(last_dead_[level_of(message)], position);
+  waiting_dead_.push_back(position);
+  discarded_[position] = {message, kDeadLetters, {0, static_cast<ChannelNumber>(reason)}};
 }
 
-// Dead letters are held like other deliveries until the dead-letter session acks them.
-void QueueModel::send_dead_letters() {
-  while (!awaiting_dead_letter_.empty()) {
-    std::size_t sent_bytes = 0;
-    for (const auto& [position, held] : unacked_)
-      if (held.session == kDeadLetters && !held.awaits_dead_letter)
-        sent_bytes += held.message.message->footprint_bytes();
-    const bool comes = next_event_ < events_->size() && (*events_)[next_event_].to == kDeadLetters;
-    if (sent_bytes >= DeadMessages::kSentBytesMax || (allows_delays_ && !comes)) return;
-    ModelUnacked& held = unacked_[awaiting_dead_letter_.front()];
-    const Delivery& delivery = take_event<Delivery>("dead letter");
-    if (!delivery.message || !same_messages(*delivery.message, *held.message.message) ||
-        delivery.position != awaiting_dead_letter_.front() || delivery.channel != held.channel || delivery.redelivered)
-      return set_error("another dead letter was sent");
-    held.awaits_dead_letter = false;
-    awaiting_dead_letter_.erase(awaiting_dead_letter_.begin());
-  }
+std::string QueueModel::check_dead(const DeadMessage& dead, const Message& message, bool was_waiting) {
+  const auto held = unacked_.find(dead.position);
+  if (held == unacked_.end() || held->second.session != kDeadLetters) return "a message is not dead";
+  if (!same_messages(message, *held->second.message.message) || dead.is_repeated ||
+      held->second.channel.number != static_cast<ChannelNumber>(dead.reason))
+    return "a dead message has changed";
+  if (!was_waiting) return "";
+  // Heads of several priorities that expire together may die in any order.
+  const auto is_concurrent = [&](Position other) {
+    const ModelUnacked& one = unacked_.at(other);
+    return dead.reason == DeathReason::expired && one.channel == held->second.channel &&
+           level_of(one.message) != level_of(held->second.message);
+  };
+  const auto first = std::ranges::find_if_not(waiting_dead_, is_concurrent);
+  if (first == waiting_dead_.end() || *first != dead.position) return "a dead message has overtaken another";
+  waiting_dead_.erase(first);
+  return "";
+}
+
+void QueueModel::remove_finished_dead() {
+  for (const Position position : std::exchange(finished_dead_, {})) dead_count_ -= unacked_.erase(position);
 }
 
 void QueueModel::expire() {

@@ -15,7 +15,7 @@
 
 namespace warren::broker::testing {
 
-using DeadLetters = std::vector<DeadLetter>;
+using RejectedPublishes = std::vector<RejectedPublish>;
 
 struct ModelMessage {
   MessageRef message;
@@ -36,8 +36,7 @@ struct ModelUnacked {
   ModelMessage message;
   SessionRef session;
   ChannelRef channel;
-  std::uint32_t consumer = 0;       // 0: delivered by get
-  bool awaits_dead_letter = false;  // dead, and its dead letter is not sent yet
+  std::uint32_t consumer = 0;  // 0: delivered by get
 };
 
 class QueueModel {
@@ -46,16 +45,16 @@ class QueueModel {
 
   // Checks the events of one command. Returns the first error, or an empty string.
   std::string check_command(const QueueCommand& command, Instant now, const std::vector<AddressedEvent>& events,
-                            DeadLetters& dead_letters);
-  std::string check_end_of_batch(Instant now, const std::vector<AddressedEvent>& events, DeadLetters& dead_letters);
+                            RejectedPublishes& rejected);
+  std::string check_end_of_batch(Instant now, const std::vector<AddressedEvent>& events, RejectedPublishes& rejected);
   // Checks the events of the same batch that wait for the WAL. Returns the first error, or an empty string.
   std::string check_durable_events(const std::vector<AddressedEvent>& events);
   // Checks the events after a chunk was loaded: replies to waiting gets, and deliveries that had to wait.
-  std::string check_loaded(Instant now, const std::vector<AddressedEvent>& events, DeadLetters& dead_letters);
+  std::string check_loaded(Instant now, const std::vector<AddressedEvent>& events, RejectedPublishes& rejected);
   // Checks the events after these ready messages were removed out of order.
   std::string check_removed(Level level, std::span<const Removal> removals, Instant now,
-                            const std::vector<AddressedEvent>& events, DeadLetters& dead_letters);
-  std::string check_tick(Instant now, const std::vector<AddressedEvent>& events, DeadLetters& dead_letters);
+                            const std::vector<AddressedEvent>& events, RejectedPublishes& rejected);
+  std::string check_tick(Instant now, const std::vector<AddressedEvent>& events, RejectedPublishes& rejected);
   // Accepts that deliveries and replies to gets come later, because messages may be paged out.
   void allow_delays(bool patient) { allows_delays_ = patient; }
   // Checks the state between commands.
@@ -67,8 +66,9 @@ class QueueModel {
   const std::map<Position, ModelUnacked>& unacked() const { return unacked_; }
   using ReadyKey = std::pair<int, Position>;  // the negative priority, then the position
   const std::map<ReadyKey, ModelMessage>& ready() const { return ready_; }
-  // Messages in the order of rejection that are not dead-lettered yet, because they may be paged out.
-  const std::deque<std::pair<ReadyKey, ModelMessage>>& rejected() const { return rejected_; }
+  // Checks a message that the dead-letter service has taken, from the waiting or the parked ones.
+  std::string check_dead(const DeadMessage& dead, const Message& message, bool was_waiting);
+  void finish_dead(Position position) { finished_dead_.push_back(position); }
   ReadyKey ready_key(Position position, const Message& message) const;
   Level level_of(const ModelMessage& message) const {
     return static_cast<Level>(-ready_key(0, *message.message).first);
@@ -95,7 +95,7 @@ class QueueModel {
   void on(const ReclaimsSent&) {}
   void on(const Barrier&) {}
 
-  void start_check(Instant now, const std::vector<AddressedEvent>& events, DeadLetters& dead_letters);
+  void start_check(Instant now, const std::vector<AddressedEvent>& events, RejectedPublishes& rejected);
   std::string finish_check();
   void set_error(const std::string& text) {
     if (error_.empty()) error_ = text;
@@ -114,13 +114,13 @@ class QueueModel {
   // Returns whether the consumer must ack the message.
   bool deliver(Position position, ModelMessage message);
   void deliver_ready(std::uint32_t most = ~0u);
-  // Returns whether the message stays until its dead letter is confirmed.
-  bool awaits_dead_letter_confirm(const ModelMessage& message) const {
-    return settings_.dead_letter && settings_.durable && !settings_.dead_letters_at_most_once &&
-           message.message->traits().persistent;
+  // A stored dead message counts as delivered, and one mark per level records that. So an earlier message that has
+  // returned undelivered is flagged if it is read from the disk.
+  bool is_flag_right(bool redelivered, Position position, const ModelMessage& message) {
+    return redelivered == message.redelivered || (redelivered && position < last_dead_[level_of(message)]);
   }
   void discard(Position position, const ModelMessage& message, DeathReason reason);
-  void send_dead_letters();
+  void remove_finished_dead();
   void expire();
   void enforce_length_limit();
   bool is_over_limit(std::size_t count, std::uint64_t bytes) const {
@@ -151,7 +151,7 @@ class QueueModel {
     return late;
   }
   Instant deletion_due() const;
-  bool has_waiting_dead() const { return !rejected_.empty() || !awaiting_dead_letter_.empty(); }
+  bool has_waiting_dead() const { return dead_count_ != 0; }
   void end_use_batch();
   void put_deletion_off();
   void request_deletion_if_due();
@@ -160,8 +160,11 @@ class QueueModel {
   std::map<ReadyKey, ModelMessage> ready_;
   std::map<Position, ModelUnacked> unacked_;
   DeliveryOrder delivery_order_;
-  std::map<Position, ModelUnacked> discarded_;        // moves to unacked_ at the end of the command
-  std::vector<Position> awaiting_dead_letter_;        // sent at the end of a batch, within the limits
+  std::map<Position, ModelUnacked> discarded_;  // moves to unacked_ at the end of the command
+  std::vector<Position> waiting_dead_;          // in the order of their death
+  std::vector<Position> finished_dead_;         // until the end of the batch
+  std::size_t dead_count_ = 0;
+  std::map<Level, Position> last_dead_;
   std::map<std::uint32_t, ModelConsumer> consumers_;  // by consumer id, which grows
   ConfirmLists confirms_;
   ConfirmLists durable_confirms_;
@@ -179,9 +182,8 @@ class QueueModel {
   Instant now_ = 0;
   const std::vector<AddressedEvent>* events_ = nullptr;
   std::size_t next_event_ = 0;
-  DeadLetters* dead_letters_ = nullptr;
-  std::vector<std::pair<std::string, DeathReason>> death_reasons_;  // by routing key
-  std::deque<std::pair<ReadyKey, ModelMessage>> rejected_;
+  RejectedPublishes* rejected_publishes_ = nullptr;
+  std::vector<std::string> rejected_keys_;  // of the publishes that must be dead-lettered
   std::string error_;
 };
 

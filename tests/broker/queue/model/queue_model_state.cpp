@@ -8,7 +8,7 @@ namespace warren::broker::testing {
 std::string QueueModel::compare(const FifoQueue& queue) const {
   const QueueStats stats = queue.stats();
   if (stats.ready != ready_.size()) return "other count of ready messages";
-  if (stats.unacked != unacked_.size() + rejected_.size()) return "other count of unacked messages";
+  if (stats.unacked != unacked_.size()) return "other count of unacked messages";
   if (stats.consumers != consumers_.size()) return "other count of consumers";
   if (stats.ready_body_bytes != ready_bytes()) return "other bytes";
   if (queue.next_deadline() != next_deadline()) return "other deadline";
@@ -49,15 +49,15 @@ bool QueueModel::has_ready_consumer() const {
 }
 
 std::string QueueModel::check_durable_events(const std::vector<AddressedEvent>& events) {
-  DeadLetters none;
+  RejectedPublishes none;
   start_check(now_, events, none);
   if (take_confirms(events) != std::exchange(durable_confirms_, {})) set_error("other confirms of what is durable");
   return finish_check();
 }
 
 std::string QueueModel::check_removed(Level level, std::span<const Removal> removals, Instant now,
-                                      const std::vector<AddressedEvent>& events, DeadLetters& dead_letters) {
-  start_check(now, events, dead_letters);
+                                      const std::vector<AddressedEvent>& events, RejectedPublishes& rejected) {
+  start_check(now, events, rejected);
   for (const Removal& removal : removals) ready_.erase({-level, removal.position});
   deliver_ready();
   return finish_check();

@@ -53,6 +53,7 @@ std::string RandomQueueRun::step() {
   model_.allow_delays(storage_mode_ != QueueStorageMode::in_memory);
   batch_ended_ = rng_.one_in(4);
   std::string wrong = batch_ended_ ? end_batch() : rng_.one_in(25) ? scan_and_remove() : run_command();
+  for (std::uint64_t moves = rng_.below(3); moves > 0 && wrong.empty(); --moves) wrong = move_dead_message();
   if (wrong.empty() && storage_mode_ != QueueStorageMode::in_memory)
     wrong = rng_.one_in(10) ? finish_disk_work() : step_disk();
   if (wrong.empty()) wrong = model_.compare(queue_);
@@ -66,7 +67,27 @@ std::string RandomQueueRun::run_command() {
   const QueueCommand copy = command;
   events_.clear();
   step_one(queue_, std::move(command), now_, effects_);
-  return model_.check_command(copy, now_.instant_ms, events_, dead_letters_);
+  return model_.check_command(copy, now_.instant_ms, events_, rejected_publishes_);
+}
+
+// Acts as the dead-letter service, with one target.
+std::string RandomQueueRun::move_dead_message() {
+  constexpr QueueId kTarget{2};
+  DeadMessages* dead = queue_.dead_messages();
+  if (dead == nullptr) return "";
+  const std::optional<QueueId> list = rng_.one_in(3) ? std::optional(kTarget) : std::nullopt;
+  if (list ? dead->parked_for(kTarget) == 0 : !dead->can_take_waiting()) return "";
+  const DeadMessages::Next next = dead->next(list);
+  if (next.is_paged_out) return "";
+  if (!next.message) return "a dead message is gone";
+  const DeadMessage taken = dead->take(list);
+  if (rng_.one_in(3)) {
+    list ? dead->park_first(taken, kTarget) : dead->park(taken, kTarget);
+  } else {
+    dead->end_claim(taken.position, DeadMessages::Outcome::confirmed);
+    model_.finish_dead(taken.position);
+  }
+  return model_.check_dead(taken, *next.message, !list);
 }
 
 std::string RandomQueueRun::scan_and_remove() {
@@ -96,14 +117,14 @@ std::string RandomQueueRun::scan_and_remove() {
   if (queue_.remove_ready(level, removals, now_, effects_) != ready) return "another number of messages is removed";
   for (const Removal& removal : removals)
     if (is_ready_at(queue_, {level, removal.position})) return "a removed message is ready";
-  return model_.check_removed(level, removals, now_.instant_ms, events_, dead_letters_);
+  return model_.check_removed(level, removals, now_.instant_ms, events_, rejected_publishes_);
 }
 
 // Ends the batch, and sometimes lets time pass.
 std::string RandomQueueRun::end_batch() {
   events_.clear();
   queue_.end_batch(now_, effects_);
-  std::string wrong = model_.check_end_of_batch(now_.instant_ms, events_, dead_letters_);
+  std::string wrong = model_.check_end_of_batch(now_.instant_ms, events_, rejected_publishes_);
   if (wrong.empty()) wrong = model_.check_durable_events(events_when_durable_);
   events_when_durable_.clear();
   disk_.write_batch(wal_, erased_chunks_);
@@ -112,7 +133,7 @@ std::string RandomQueueRun::end_batch() {
   if (queue_.next_deadline() > now_.instant_ms) return "";
   events_.clear();
   queue_.tick(now_, effects_);
-  wrong = model_.check_tick(now_.instant_ms, events_, dead_letters_);
+  wrong = model_.check_tick(now_.instant_ms, events_, rejected_publishes_);
   if (wrong.empty()) queue_.end_batch(now_, effects_);
   disk_.write_batch(wal_, erased_chunks_);
   return wrong;
@@ -141,7 +162,7 @@ std::string RandomQueueRun::load_chunk() {
   events_.clear();
   const std::uint32_t lost = queue_.on_chunk_loaded(load->level, load->first, disk_.read_chunk(*load), now_, effects_);
   if (lost != 0) return "messages are lost";
-  return model_.check_loaded(now_.instant_ms, events_, dead_letters_);
+  return model_.check_loaded(now_.instant_ms, events_, rejected_publishes_);
 }
 
 std::string RandomQueueRun::finish_disk_work() {

@@ -38,6 +38,7 @@ class RandomQueueRun {
 
  private:
   std::string run_command();
+  std::string move_dead_message();
   // Compares a scan with the model, and removes some of its results.
   std::string scan_and_remove();
   std::string end_batch();
@@ -57,12 +58,12 @@ class RandomQueueRun {
   QueueStorageMode storage_mode_;
   QueueSettings settings_;
   std::vector<AddressedEvent> events_;
-  std::vector<DeadLetter> dead_letters_;
+  std::vector<RejectedPublish> rejected_publishes_;
   std::vector<DeletionRequest> deletions_;
   WalRecordWriter wal_;
   std::vector<AddressedEvent> events_when_durable_;
   std::vector<ChunkKey> erased_chunks_;
-  QueueEffects effects_{events_, dead_letters_, deletions_, wal_, events_when_durable_, erased_chunks_};
+  QueueEffects effects_{events_, rejected_publishes_, deletions_, wal_, events_when_durable_, erased_chunks_};
   Now now_{0, 1000, 0};
   FifoQueue queue_;
   QueueModel model_;

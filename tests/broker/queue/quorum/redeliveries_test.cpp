@@ -108,7 +108,7 @@ TEST_CASE("the delay of a retry grows with the count up to its maximum, for the 
   CHECK(q.take_deliveries() == "a*");
 }
 
-TEST_CASE("a mandatory dead letter without a target is tried again, and fills its queue") {
+TEST_CASE("a dead message with a mandatory dead letter counts against the length limit") {
   QuorumFixture q({.max_length = 1,
                    .dead_letter = DeadLetterTarget{"x", {}, true},
                    .overflow = Overflow::reject_publish,
@@ -117,13 +117,11 @@ TEST_CASE("a mandatory dead letter without a target is tried again, and fills it
   q.publish(message("a", 0, {.persistent = true}));
   q.get(false);
   q.ack(1, 1, AckOutcome::rejected);
-  CHECK(q.take_deliveries() == "a");
-  q.run(Ack{{kDeadLetterSession, {}, 0}, {}, 1, 1, AckOutcome::undelivered});
   q.publish("b");
   CHECK(q.queue.stats().ready == 0);
-  CHECK(q.take_deliveries().empty());
-  q.wait(DeadMessages::kRetry_ms);
-  CHECK(q.take_deliveries() == "a");
+  CHECK(q.take_dead_letters() == "a:rejected");
+  q.publish("c");
+  CHECK(q.queue.stats().ready == 1);
 }
 
 TEST_CASE("a single active consumer yields to a higher priority when it has acked its messages") {

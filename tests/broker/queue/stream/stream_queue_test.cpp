@@ -79,11 +79,11 @@ struct Stream {
   Now now{0, 1'000'000};
   StreamContext context{{session_id(Service::stream_commits), NodeId(1), 0}};
   std::vector<AddressedEvent> events, waiting;
-  std::vector<DeadLetter> dead;
+  std::vector<RejectedPublish> rejected_publishes;
   std::vector<DeletionRequest> deletions;
   std::vector<ChunkKey> erased;
   WalRecordWriter wal;
-  QueueEffects effects{events, dead, deletions, wal, waiting, erased};
+  QueueEffects effects{events, rejected_publishes, deletions, wal, waiting, erased};
   std::optional<StreamQueue> queue;
   std::map<Position, std::vector<StoredMessage>> store;
   std::size_t cache_bytes = SIZE_MAX;

@@ -3,16 +3,15 @@
 
 #include <string>
 
-#include "base/ids.hpp"
 #include "broker/queue/settings.hpp"
 
 namespace warren::shard {
 
-// Outlives the queue that it describes, which may move or be deleted while its dead messages wait in DeadLetterLines.
-struct DeadLetterSource {
-  VhostId vhost;
+// Outlives the queue that it describes if that is deleted before its dead messages have left.
+struct DeadLetterSettings {
   std::string queue_name;
   broker::DeadLetterTarget target;
+  bool needs_confirms = false;  // a persistent message stays until its durable targets have confirmed it
 };
 
 }  // namespace warren::shard

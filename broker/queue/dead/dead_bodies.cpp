@@ -1,0 +1,146 @@
+#include "broker/queue/dead/dead_bodies.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+
+namespace warren::broker {
+namespace {
+
+// The index knows only the bodies of a chunk, and its messages may consist of headers.
+constexpr std::size_t kChunkBytesMin = 64 << 10;
+// Bounds the work of one request.
+constexpr std::size_t kLookupsMax = 4096;
+
+}  // namespace
+
+const QueuedMessage* DeadBodies::find(Position position) const {
+  const auto found = in_memory_.find(position);
+  return found == in_memory_.end() ? nullptr : &found->second.queued;
+}
+
+std::optional<DeadBodies::ChunkStart> DeadBodies::find_chunk(Position position) const {
+  for (std::size_t number = 0; number < levels_; ++number) {
+    const auto level = static_cast<Level>(number);
+    if (const std::optional<Position> first = chunks_->find_holding(level, position)) return ChunkStart{level, *first};
+  }
+  return std::nullopt;
+}
+
+std::optional<Position> DeadBodies::first_in_memory(Level level, Position first, Position last) const {
+  for (auto at = in_memory_.lower_bound(first); at != in_memory_.end() && at->first <= last; ++at)
+    if (at->second.level == level) return at->first;
+  return std::nullopt;
+}
+
+void DeadBodies::add(Level level, QueuedMessage queued) {
+  bytes_ += queued.message->footprint_bytes();
+  const Position position = queued.position;
+  in_memory_.emplace_hint(in_memory_.end(), position, Body{std::move(queued), level});
+}
+
+DeadBodies::InMemory::iterator DeadBodies::erase(InMemory::iterator at) {
+  bytes_ -= at->second.queued.message->footprint_bytes();
+  return in_memory_.erase(at);
+}
+
+std::optional<Level> DeadBodies::erase(Position position) {
+  if (const auto found = in_memory_.find(position); found != in_memory_.end()) {
+    const Level level = found->second.level;
+    erase(found);
+    return level;
+  }
+  const std::optional<ChunkStart> chunk = find_chunk(position);
+  return chunk ? std::optional(chunk->first) : std::nullopt;
+}
+
+void DeadBodies::erase_newest() { erase(std::prev(in_memory_.end())); }
+
+void DeadBodies::detach() {
+  chunks_ = nullptr;
+  levels_ = 0;
+  requested_.clear();
+}
+
+// ---- writing ----
+
+DeadBodies::Surplus DeadBodies::page_out(std::size_t bytes_max, Position needed, std::size_t kept_bytes) {
+  Position kept_end = needed;
+  std::size_t kept = 0;
+  for (auto at = in_memory_.find(needed); at != in_memory_.end(); ++at) {
+    kept += at->second.queued.message->footprint_bytes();
+    if (kept > kept_bytes) break;
+    kept_end = at->first + 1;
+  }
+  Surplus surplus;
+  std::size_t unwritten_bytes = 0;
+  for (auto at = in_memory_.end(); at != in_memory_.begin() && surplus.freed_bytes + unwritten_bytes < bytes_max;) {
+    const auto& [position, body] = *--at;
+    if (position >= needed && position < kept_end) continue;
+    const std::size_t bytes = body.queued.message->footprint_bytes();
+    const std::optional<Position> chunk = chunks_->find_holding(body.level, position);
+    if (!chunk) {
+      surplus.unwritten = PositionRange{position, surplus.unwritten ? surplus.unwritten->last : position};
+      unwritten_bytes += bytes;
+    } else if (chunks_->is_stored(body.level, *chunk)) {
+      surplus.freed_bytes += bytes;
+      at = erase(at);
+    }
+  }
+  return surplus;
+}
+
+void DeadBodies::on_chunk_written(Level level, Position chunk) {
+  const Position last = chunks_->last_of(level, chunk);
+  for (auto at = in_memory_.lower_bound(chunk); at != in_memory_.end() && at->first <= last;)
+    at = chunks_->find_holding(level, at->first) == chunk ? erase(at) : std::next(at);
+}
+
+// ---- reading ----
+
+void DeadBodies::request(const DeadList& list, std::size_t bytes_ahead, QueueRef queue,
+                         std::vector<ChunkRequest>& loads) {
+  std::set<ChunkStart> counted;
+  std::size_t bytes = 0;
+  std::size_t lookups = 0;
+  for (std::size_t index = 0; index < list.runs().size(); ++index) {
+    const DeadList::Run& run = list.runs()[index];
+    const Position last = run.first + run.count - 1;
+    for (Position position = run.first; position <= last; ++position) {
+      if (++lookups > kLookupsMax) return;
+      const std::optional<ChunkStart> chunk = in_memory_.contains(position) ? std::nullopt : find_chunk(position);
+      if (!chunk) continue;
+      const auto [level, first] = *chunk;
+      if (counted.insert(*chunk).second) {
+        if (counted.size() > 1 && bytes >= bytes_ahead) return;
+        bytes += std::max<std::size_t>(kChunkBytesMin, chunks_->meta({queue.id, level, first}).body_bytes);
+      }
+      const auto [wanted, is_new] = requested_.try_emplace(*chunk);
+      if (is_new) loads.push_back({queue, level, first});
+      // With one level, the chunk has all positions of the run that it spans.
+      const Position end = levels_ == 1 ? std::min(last, chunks_->last_of(level, first)) : position;
+      if (is_new || wanted->second.size() < kLookupsMax) wanted->second.push_back({position, end});
+      position = end;
+    }
+  }
+}
+
+std::vector<Position> DeadBodies::on_chunk_loaded(Level level, Position chunk,
+                                                  const std::vector<StoredMessage>& messages) {
+  std::vector<Position> lost;
+  const auto wanted = requested_.extract({level, chunk});
+  if (wanted.empty()) return lost;
+  const PositionSet positions = PositionSet::from_ranges(std::move(wanted.mapped()));
+  for (const PositionRange& range : positions.ranges())
+    for (Position position = range.first; position <= range.last; ++position) {
+      if (in_memory_.contains(position) || chunks_->find_holding(level, position) != chunk) continue;
+      const auto found = std::ranges::lower_bound(messages, position, {}, &StoredMessage::position);
+      if (found == messages.end() || found->position != position)
+        lost.push_back(position);
+      else if (found->message)  // another read of the chunk may have left it out; see ChunkRequest::due_until
+        add(level, {found->message, position, found->redelivered});
+    }
+  return lost;
+}
+
+}  // namespace warren::broker

@@ -1,0 +1,65 @@
+// What the dead-letter service knows about one queue with dead messages. Private to this directory.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "broker/queue/dead/dead_messages.hpp"
+#include "shard/dead_letters/dead_letter_settings.hpp"
+
+namespace warren::shard::dead_letters {
+
+// Turns, timers and unconfirmed publishes share a source, so it may outlive its messages.
+struct Source {
+  Source(QueueId id, VhostId in) : queue(id), vhost(in) {}
+
+  QueueId queue;
+  VhostId vhost;
+  broker::DeadMessages* dead = nullptr;                // null: the messages are finished, or have left the shard
+  std::unique_ptr<broker::DeadMessages> orphans;       // owns `dead` if no queue does
+  std::shared_ptr<const DeadLetterSettings> settings;  // null if the queue is delayed
+  bool is_delayed = false;
+  bool is_published_once = false;  // the messages are rejected publishes
+  bool is_at_rest = false;         // the queue could not remove a finished message now; see broker::is_at_rest()
+
+  // ---- for the publisher ----
+
+  std::size_t in_flight_bytes = 0;  // the credit that the queue has used
+  std::size_t late_copies = 0;
+
+  // ---- for Turns and Sources ----
+
+  bool has_turn = false;     // it waits for a turn, for a slow route, or for the end of a congestion
+  bool has_timer = false;    // its unroutable messages will be retried
+  bool is_changed = false;   // it is listed in ChangedSources
+  std::size_t retried = 0;   // how many unroutable messages the last retry had
+  Position last_orphan = 0;  // numbers the rejected publishes, which have no position in their queue
+  // Its parts of the sums in Sources.
+  std::size_t record_bytes = 0;
+  std::size_t recurring_bytes = 0;
+  std::size_t orphan_bytes = 0;
+  std::size_t stuck_orphan_bytes = 0;
+};
+using SourcePtr = std::shared_ptr<Source>;
+
+// The sources whose messages or credit have changed, so that their queues have work.
+class ChangedSources {
+ public:
+  bool empty() const { return sources_.empty(); }
+  void add(const SourcePtr& source) {
+    if (!std::exchange(source->is_changed, true)) sources_.push_back(source);
+  }
+  const std::vector<SourcePtr>& all() const { return sources_; }
+  std::vector<SourcePtr> take() {
+    for (const SourcePtr& source : sources_) source->is_changed = false;
+    return std::exchange(sources_, {});
+  }
+
+ private:
+  std::vector<SourcePtr> sources_;
+};
+
+}  // namespace warren::shard::dead_letters

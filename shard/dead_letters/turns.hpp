@@ -1,0 +1,85 @@
+// Routes the waiting dead messages, in turns of vhosts and their queues. Private to this directory.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "base/ring.hpp"
+#include "base/round_robin.hpp"
+#include "broker/exchange/resumable_route.hpp"
+#include "shard/dead_letters/dead_letter_publisher.hpp"
+#include "shard/dead_letters/dead_letter_router.hpp"
+#include "shard/dead_letters/sources.hpp"
+#include "shard/queues/host_effects.hpp"
+
+namespace warren::shard::dead_letters {
+
+// A queue routes one message per turn. See invariant 5 in docs/internals/dead-letters.md.
+class Turns {
+ public:
+  // All references outlive the Turns.
+  struct Parts {
+    const broker::Catalog& catalog;
+    DeadLetterRouter& router;
+    DeadLetterPublisher& publisher;
+    const Sources& sources;
+    broker::RemovalRecorder& removals;
+    const Thresholds& thresholds;
+    Step& step;
+    ChangedSources& changed;
+    RoundRobin<QueueId>& wanting_reads;  // gets the queues whose next message is paged out
+  };
+  explicit Turns(const Parts& parts) : parts_(parts) {}
+
+  void begin_step();
+  // Gives the source a turn if it can route a message, and schedules the retry of its unroutable ones. Must be called
+  // after each change of its messages or credit.
+  void offer(const SourcePtr& source);
+  void run(Rng& rng, const HostEffects& effects);
+
+  // See DeadLetterService.
+  bool has_work() const;
+  bool has_later_work() const { return !with_turns_.empty() || has_slow_turns(); }
+  Instant deadline() const { return retries_.empty() ? kNever : retries_.begin()->first; }
+
+ private:
+  // A message in flight whose route has not finished.
+  struct SlowRoute {
+    SourcePtr source;
+    broker::DeadMessage dead;
+    broker::MessageRef message;
+    broker::ResumableRoute progress;
+  };
+  struct SlowVhost {
+    std::optional<SlowRoute> route;
+    Ring<SourcePtr> sources;  // whose next message needs a slow route too
+  };
+
+  static bool can_route(const Source& source);
+  bool has_slow_turns() const { return !slow_.empty() && !parts_.step.conditions.is_congested; }
+  void retry_unroutable();
+  // Routes the source's next message, or begins to. Returns true if the message is done, so that the next may follow.
+  bool take_turn(const SourcePtr& source, bool is_slow_turn, Rng& rng, const HostEffects& effects);
+  void take_slow_turn(Rng& rng, const HostEffects& effects);
+  // Returns whether the route has ended.
+  bool continue_route(SlowRoute& slow, Rng& rng, const HostEffects& effects);
+  std::optional<RoutedLetter> route(const Source& source, broker::DeathReason reason, const broker::Message& message,
+                                    broker::ResumableRoute& progress, Rng& rng);
+  // Takes over the message's claim in flight.
+  void publish(const SourcePtr& source, const broker::DeadMessage& dead, const broker::Message& message,
+               RoutedLetter routed, const HostEffects& effects);
+
+  Parts parts_;
+  std::map<VhostId, Ring<SourcePtr>> sources_;  // that wait for a turn; no list is empty
+  RoundRobin<VhostId> with_turns_;              // each key of sources_ is here or in without_credit_
+  std::set<VhostId> without_credit_;
+  std::vector<SourcePtr> postponed_;  // until the congestion ends
+  std::map<VhostId, SlowVhost> slow_;
+  VhostId last_slow_turn_;
+  bool had_slow_turn_ = false;                 // in this step
+  std::multimap<Instant, SourcePtr> retries_;  // of unroutable messages
+};
+
+}  // namespace warren::shard::dead_letters
