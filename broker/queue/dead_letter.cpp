@@ -19,6 +19,7 @@ using amqp::Value;
 
 constexpr std::string_view kDeaths = "x-death";
 constexpr std::string_view kRoutingKeys = "routing-keys";
+constexpr std::size_t kDeathFieldsMax = 7;
 // The keys in one x-death entry. Every entry repeats those of CC, so all of them would multiply the header.
 constexpr std::size_t kRecordedKeysBytesMax = limits::kAddedListBytesMax / 8;
 
@@ -42,17 +43,42 @@ bool has_text(const Table& table, std::string_view name, std::string_view text) 
   return value != nullptr && value->text() != nullptr && *value->text() == text;
 }
 
-// Returns the valid x-death entries, newest first. If a client republishes a dead letter with its headers, the history
-// continues, as in RabbitMQ 3.x: many applications count attempts with it.
-Array deaths_of(const Table& headers) {
+bool is_valid_death(const Value& entry) {
+  const Table* death = entry.get<Table>();
+  return death != nullptr && names_text(*death, "queue") && names_text(*death, "reason");
+}
+
+// Returns the valid entries of an x-death header, newest first. If a client republishes a dead letter with its headers,
+// the history continues, as in RabbitMQ 3.x: many applications count attempts with it.
+Array valid_deaths(Value header) {
+  Array* deaths = header.get<Array>();
+  if (deaths == nullptr) return {};
+  std::erase_if(*deaths, [](const Value& one) { return !is_valid_death(one); });
+  return std::move(*deaths);
+}
+
+// Moves the valid entries out of the x-death header.
+Array take_deaths(Table& headers) {
+  const auto found =
+      std::ranges::find(headers.entries, kDeaths, [](const auto& entry) -> std::string_view { return entry.first; });
+  return found == headers.entries.end() ? Array() : valid_deaths(std::move(found->second));
+}
+
+// Decodes only the x-death header.
+Array deaths_of(const Message& message) {
+  amqp::PropertiesView properties;
+  amqp::scan_properties(message.properties(), properties);
+  std::optional<Value> header = amqp::find_in_table(properties.headers, kDeaths);
+  return header ? valid_deaths(*std::move(header)) : Array();
+}
+
+// Null: the headers have no valid x-death entry.
+const Table* find_newest_death(const Table& headers) {
   const Value* value = headers.find(kDeaths);
-  if (value == nullptr || value->get<Array>() == nullptr) return {};
-  Array deaths = *value->get<Array>();
-  std::erase_if(deaths, [](const Value& one) {
-    const Table* death = one.get<Table>();
-    return death == nullptr || !names_text(*death, "queue") || !names_text(*death, "reason");
-  });
-  return deaths;
+  const Array* deaths = value == nullptr ? nullptr : value->get<Array>();
+  if (deaths == nullptr) return nullptr;
+  const auto newest = std::ranges::find_if(*deaths, is_valid_death);
+  return newest == deaths->end() ? nullptr : newest->get<Table>();
 }
 
 void add_texts(const Value* value, std::vector<std::string>& keys) {
@@ -76,10 +102,9 @@ bool was_routed_by_copies(const Message& message, const Table& newest_death) {
 std::vector<std::string> keys_of(const Message& message, const Table& headers, bool with_bcc) {
   std::vector<std::string> keys{std::string(message.routing_key())};
   // Only a history written by this broker shows how the message was routed; a client may send any.
-  const Array deaths = message.traits().dead_lettered ? deaths_of(headers) : Array{};
-  if (deaths.empty() || was_routed_by_copies(message, *deaths.front().get<Table>()))
-    add_texts(headers.find("CC"), keys);
-  if (deaths.empty() && with_bcc) add_texts(headers.find("BCC"), keys);
+  const Table* newest = message.traits().dead_lettered ? find_newest_death(headers) : nullptr;
+  if (newest == nullptr || was_routed_by_copies(message, *newest)) add_texts(headers.find("CC"), keys);
+  if (newest == nullptr && with_bcc) add_texts(headers.find("BCC"), keys);
   return keys;
 }
 
@@ -96,9 +121,10 @@ Array recorded_keys(std::span<const std::string> keys) {
   return recorded;
 }
 
-Table new_death(const Message& message, const Table& headers, std::string_view queue, DeathReason reason,
+Table new_death(const Message& message, std::span<const std::string> keys, std::string_view queue, DeathReason reason,
                 WallSeconds now_s) {
   Table death;
+  death.entries.reserve(kDeathFieldsMax);
   if (message.traits().expiration_ms >= 0)
     death.set("original-expiration", std::string_view(std::to_string(message.traits().expiration_ms)));
   death.set("count", std::int64_t{1});
@@ -106,36 +132,36 @@ Table new_death(const Message& message, const Table& headers, std::string_view q
   death.set("queue", queue);
   death.set("time", amqp::Timestamp{static_cast<std::uint64_t>(now_s)});
   death.set("exchange", message.exchange());
-  death.set(kRoutingKeys, recorded_keys(keys_of(message, headers, false)));
+  death.set(kRoutingKeys, recorded_keys(keys));
   return death;
 }
 
-// Adds an x-death entry. There is one per queue and reason: a repeat only increments its count and moves it to the
-// front. Returns whether it was one of the first `recent` entries already.
-bool record_death(Array& deaths, Table death, std::size_t recent) {
-  const std::string queue = *death.find("queue")->text();
-  const std::string reason = *death.find("reason")->text();
-  const auto known = std::find_if(deaths.begin(), deaths.end(), [&](const Value& one) {
-    const Table* table = one.get<Table>();
-    return table != nullptr && has_text(*table, "queue", queue) && has_text(*table, "reason", reason);
+// Returns the entry for this queue and reason, of which there is at most one.
+Array::iterator find_death(Array& deaths, std::string_view queue, DeathReason reason) {
+  return std::ranges::find_if(deaths, [&](const Value& one) {
+    return has_text(*one.get<Table>(), "queue", queue) && has_text(*one.get<Table>(), "reason", name_of(reason));
   });
-  if (known == deaths.end()) {
-    deaths.insert(deaths.begin(), Value(std::move(death)));
-    return false;
-  }
+}
+
+// A repeated death only increments the count of its entry, and moves that to the front.
+void repeat_death(Array& deaths, Array::iterator known) {
   Table& table = *known->get<Table>();
   const Value* count = table.find("count");
   table.set("count", (count == nullptr ? 0 : amqp::as_integer(*count).value_or(0)) + 1);
   std::rotate(deaths.begin(), known, known + 1);
-  return static_cast<std::size_t>(known - deaths.begin()) < recent;
 }
 
-void record_death_summary(Table& headers, std::string_view which, const Message& message, std::string_view queue,
+struct SummaryHeaders {
+  std::string_view exchange, queue, reason;
+};
+constexpr SummaryHeaders kFirstDeath{"x-first-death-exchange", "x-first-death-queue", "x-first-death-reason"};
+constexpr SummaryHeaders kLastDeath{"x-last-death-exchange", "x-last-death-queue", "x-last-death-reason"};
+
+void record_death_summary(Table& headers, const SummaryHeaders& names, const Message& message, std::string_view queue,
                           DeathReason reason) {
-  const std::string prefix = "x-" + std::string(which) + "-death-";
-  headers.set(prefix + "exchange", message.exchange());
-  headers.set(prefix + "queue", queue);
-  headers.set(prefix + "reason", name_of(reason));
+  headers.set(names.exchange, message.exchange());
+  headers.set(names.queue, queue);
+  headers.set(names.reason, name_of(reason));
 }
 
 // Returns the entries that can make a cycle: the `recent` ones, up to the newest rejection.
@@ -201,13 +227,20 @@ MessageRef make_dead_letter(const Message& message, std::string_view queue, Deat
                             const DeadLetterTarget& target, WallSeconds now_s) {
   amqp::Properties properties = properties_of(message);
   Table& headers = properties.headers;
-  Array deaths = deaths_of(headers);
+  const std::vector<std::string> keys = keys_of(message, headers, false);
+  Array deaths = take_deaths(headers);
   MessageTraits traits = message.traits();
-  const bool was_recent = record_death(deaths, new_death(message, headers, queue, reason, now_s), traits.recent_deaths);
+  const auto known = find_death(deaths, queue, reason);
+  const bool was_recent = known != deaths.end() && known - deaths.begin() < traits.recent_deaths;
+  if (known != deaths.end())
+    repeat_death(deaths, known);
+  else
+    deaths.insert(deaths.begin(), Value(new_death(message, keys, queue, reason, now_s)));
   if (!was_recent && traits.recent_deaths != MessageTraits::kAllDeaths) ++traits.recent_deaths;
-  shorten_history(deaths, traits.recent_deaths);
-  if (headers.find("x-first-death-reason") == nullptr) record_death_summary(headers, "first", message, queue, reason);
-  record_death_summary(headers, "last", message, queue, reason);
+  // One entry is far smaller than half of the limit.
+  if (message.properties().size() > limits::kAddedListBytesMax / 2) shorten_history(deaths, traits.recent_deaths);
+  if (headers.find(kFirstDeath.reason) == nullptr) record_death_summary(headers, kFirstDeath, message, queue, reason);
+  record_death_summary(headers, kLastDeath, message, queue, reason);
   headers.set(kDeaths, std::move(deaths));
   headers.sort_and_dedupe();
   properties.has_headers = true;
@@ -222,7 +255,7 @@ MessageRef make_dead_letter(const Message& message, std::string_view queue, Deat
 }
 
 std::set<std::string> cycle_queues(const Message& dead_letter) {
-  const Array deaths = deaths_of(properties_of(dead_letter).headers);
+  const Array deaths = deaths_of(dead_letter);
   std::set<std::string> queues;
   for (const Value& death : unattended_deaths(deaths, dead_letter.traits().recent_deaths))
     queues.insert(*death.get<Table>()->find("queue")->text());
@@ -231,7 +264,7 @@ std::set<std::string> cycle_queues(const Message& dead_letter) {
 
 bool has_overlong_history(const Message& dead_letter) {
   if (dead_letter.properties().size() <= limits::kAddedListBytesMax) return false;
-  const Array deaths = deaths_of(properties_of(dead_letter).headers);
+  const Array deaths = deaths_of(dead_letter);
   return deaths.size() > 1 && history_bytes(deaths) > limits::kAddedListBytesMax;
 }
 
@@ -244,7 +277,7 @@ MessageRef without_recent_deaths(MessageRef message) {
 std::optional<RedrivenMessage> make_redriven(const Message& dead_letter) {
   // A client could name any queue.
   if (!dead_letter.traits().dead_lettered) return std::nullopt;
-  const Array deaths = deaths_of(properties_of(dead_letter).headers);
+  const Array deaths = deaths_of(dead_letter);
   if (deaths.empty()) return std::nullopt;
   const Table& death = *deaths.front().get<Table>();
   std::vector<std::string> keys;

@@ -14,7 +14,7 @@ std::string_view cause_of(RemovalReason reason) {
     case RemovalReason::dead_letter_unroutable: return "its dead-letter exchange is missing or routes them to no queue";
     case RemovalReason::dead_letter_cycle: return "dead-lettering them would form a cycle";
     case RemovalReason::dead_letter_unconfirmed:
-      return "they were dead-lettered to it at most once, and it rejected them or did not confirm them";
+      return "they were dead letters that are not retried, and their target did not accept them";
     case RemovalReason::delayed_unroutable: return "no binding matched when they were due";
     case RemovalReason::damaged: return "they are damaged on disk";
     case RemovalReason::unsynced_promotion: return "a mirror that was not in sync was promoted to owner";

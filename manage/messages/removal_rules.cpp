@@ -25,8 +25,9 @@ constexpr RemovalRule kRemovalRules[] = {
     {RemovalReason::dead_letter_cycle, Severity::warning,
      "End the chain of dead-letter exchanges in a queue without a TTL or a length limit."},
     {RemovalReason::dead_letter_unconfirmed, Severity::warning,
-     "Keep this queue available and below its length limit. Dead letters are retried until confirmed only if they are "
-     "persistent, both queues are durable, and the source queue neither uses at-most-once nor has a full backlog."},
+     "Keep the dead-letter queue available and below its length limit. Dead letters are retried until confirmed only "
+     "if they are "
+     "persistent, both queues are durable, and the source queue does not use at-most-once."},
     {RemovalReason::delayed_unroutable, Severity::notice, "Bind a queue, or give the exchange an alternate exchange."},
     {RemovalReason::damaged, Severity::warning, "Check the disk, and republish the missing messages."},
     {RemovalReason::queue_unavailable, Severity::warning,

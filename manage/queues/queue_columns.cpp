@@ -84,7 +84,7 @@ std::optional<std::uint64_t> messages_in_memory(const QueueListing& listing) {
 
 std::optional<std::uint64_t> messages_paged_out(const QueueListing& listing) {
   if (listing.queue == nullptr || listing.stats == nullptr) return {};
-  const std::uint64_t all = listing.stats->ready + listing.stats->unacked - listing.stats->unconfirmed_dead;
+  const std::uint64_t all = listing.stats->ready + listing.stats->unacked;
   return all - std::min(all, listing.breakdown.ready_in_memory + listing.breakdown.unacked_in_memory);
 }
 
@@ -93,7 +93,7 @@ std::optional<std::uint64_t> messages_paged_out(const QueueListing& listing) {
 template <std::optional<std::uint64_t> (*kMessages)(const QueueListing&)>
 std::optional<std::uint64_t> bytes_of_messages(const QueueListing& listing) {
   if (listing.queue == nullptr || listing.stats == nullptr) return {};
-  const std::uint64_t all = listing.stats->ready + listing.stats->unacked - listing.stats->unconfirmed_dead;
+  const std::uint64_t all = listing.stats->ready + listing.stats->unacked;
   const double share = all == 0 ? 0 : static_cast<double>(*kMessages(listing)) / static_cast<double>(all);
   return static_cast<std::uint64_t>(share * static_cast<double>(*message_bytes(listing)));
 }

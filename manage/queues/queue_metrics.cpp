@@ -50,7 +50,7 @@ std::span<const Metric> queue_traffic_metrics() {
       {"channel_queue_exchange_metrics", "queue_messages_published_total", counter, "Messages routed to the queue",
        object, queue_count<&MessageCounts::publish>, message_counter<&MessageCounts::routed>},
       {"queue_dead_letter_metrics", "queue_dead_letters", gauge,
-       "Dead messages that the queue holds until their target queues accept them", object, dead_letters_held},
+       "Dead letters that the queue holds until their target queues accept them", object, dead_letters_held},
       {"queue_deduplication_metrics", "queue_duplicates_dropped_total", counter, "Publishes dropped as duplicates",
        object, deduplication_value<duplicates_of>, queue_host_counter<&broker::QueueHostCounts::duplicates>},
       {"queue_deduplication_metrics", "queue_deduplication_keys", gauge, "Deduplication keys that the queue remembers",

@@ -176,10 +176,14 @@ void DeadLetterPublisher::run(Commands& commands) {
 }
 
 // Without delay, because paging may drop the messages again at the end of this step.
-void DeadLetterPublisher::on_read_ended() {
-  for (const QueueId id : std::exchange(reading_, {}))
+void DeadLetterPublisher::on_read_ended(QueueId queue) {
+  std::erase_if(reading_, [&](const auto& entry) {
+    const auto& [id, source] = entry;
+    if (source->dead != nullptr && (source->queue != queue || source->dead->needs_chunks(id))) return false;
     if (const auto found = targets_.find(id); found != targets_.end())
       continue_at(id, found->second, step_.now.instant_ms);
+    return true;
+  });
 }
 
 void DeadLetterPublisher::send_burst(QueueId id, Target& target, Commands& commands) {
@@ -212,9 +216,10 @@ bool DeadLetterPublisher::retry(const SourcePtr& source, QueueId id, Target& tar
     return true;
   }
   if (is_busy(id) || !has_credit(source->vhost, thresholds_.dead_in_flight_bytes)) return false;
-  const DeadMessages::Next next = dead.next(id);
+  // A probe reads one message, and any other burst what the next one needs too.
+  const DeadMessages::Next next = dead.next(id, 2 * target.burst - 1);
   if (next.is_paged_out) {
-    reading_.insert(id);
+    reading_[id] = source;
     return false;
   }
   const broker::DeadMessage taken = dead.take(id);
@@ -235,15 +240,16 @@ bool DeadLetterPublisher::retry(const SourcePtr& source, QueueId id, Target& tar
   return true;
 }
 
+// A user who replaces a full queue expects its backlog, so the message is routed again. That would repeat it for its
+// other targets, which is right only if its route may have been stale.
 void DeadLetterPublisher::on_target_missing(Source& source, broker::DeadMessage dead, QueueId id,
                                             const Target& target) {
   step_.allowance.spend(kClaimUnits);
-  if (catalog_.explain_absence(target.route) == broker::Absence::deleted_since) {
+  if (dead.is_shared && catalog_.explain_absence(target.route) == broker::Absence::deleted_since) {
     removals_.record(RemovalReason::queue_gone, id);
     return source.dead->end_claim(dead.position, DeadMessages::Outcome::other);
   }
-  // The route may have been stale. A new one reaches the other targets again.
-  dead.is_repeated = true;
+  dead.is_repeated |= dead.is_shared;
   source.dead->park(dead, DeadMessages::kNoRoute);
 }
 

@@ -58,8 +58,8 @@ class DeadLetterPublisher {
   Instant deadline() const;
   // Finds the publishes that are late, and retries the parked messages of the targets whose turn has come.
   void run(Commands& commands);
-  // A read has ended, so the targets that wait for one retry at once.
-  void on_read_ended();
+  // A read of the queue has ended, so the targets that may have waited for it retry at once.
+  void on_read_ended(QueueId queue);
 
   // Calls take(ConfirmedPublisher&) for each publisher, and handles the publishes that it returns.
   template <class Take>
@@ -132,7 +132,7 @@ class DeadLetterPublisher {
   VhostShares in_flight_;  // the bytes of copies_
   std::map<QueueId, Target> targets_;
   std::set<std::pair<Instant, QueueId>> due_;
-  std::set<QueueId> reading_;  // the targets whose next message was paged out
+  std::map<QueueId, SourcePtr> reading_;  // the targets whose next message was paged out, and its source
 };
 
 }  // namespace warren::shard::dead_letters

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "amqp/properties.hpp"
 #include "broker/catalog/assignment/partitions.hpp"
 #include "broker/queue/dead_letter.hpp"
 #include "broker/queue/delayed/delay_headers.hpp"
@@ -38,10 +39,21 @@ bool is_undefined(const broker::Catalog& catalog, VhostId vhost, const broker::D
   return exchange->outgoing.empty() && catalog.alternate_of(*exchange) == nullptr;
 }
 
+// Whether a client has published or rejected the message since it last died. Then only the queue in which it dies now
+// can close a cycle, and its history need not be decoded.
+bool has_met_client(const broker::Message& message) {
+  if (message.traits().recent_deaths == 0) return true;
+  amqp::PropertiesView properties;
+  amqp::scan_properties(message.properties(), properties);
+  return amqp::find_text_in_table(properties.headers, "x-last-death-reason") == "rejected";
+}
+
 // Moves the targets at which the dead letter would close a cycle to the count of cycles.
-void remove_cycles(RoutedLetter& routed, broker::DeathReason reason) {
+void remove_cycles(RoutedLetter& routed, const broker::Message& message, const std::string& source,
+                   broker::DeathReason reason) {
   std::set<std::string> visited;
-  if (reason != broker::DeathReason::rejected) visited = broker::cycle_queues(*routed.letter);
+  if (reason != broker::DeathReason::rejected)
+    visited = has_met_client(message) ? std::set{source} : broker::cycle_queues(*routed.letter);
   const bool is_overlong = broker::has_overlong_history(*routed.letter);
   routed.cycles = std::erase_if(routed.targets, [&](const QueueDefinition* target) {
     return is_overlong || (!target->is_delayed() && visited.contains(target->name));
@@ -87,7 +99,7 @@ std::optional<RoutedLetter> DeadLetterRouter::route(const Source& source, broker
   for (const QueueRef& ref : *queues)
     if (const QueueDefinition* queue = catalog_.queue(ref.id)) routed.targets.push_back(queue);
   for (const ExchangeId history : router_.history_exchanges()) routed.histories.push_back(history);
-  if (!source.is_delayed) remove_cycles(routed, reason);
+  if (!source.is_delayed) remove_cycles(routed, message, source.settings->queue_name, reason);
   return routed;
 }
 

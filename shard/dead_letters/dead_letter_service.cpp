@@ -88,7 +88,7 @@ void DeadLetterService::on_replicated(const broker::Delivery& event) {
 std::size_t DeadLetterService::adopt(const LocalQueue& queue) {
   for (broker::RejectedPublish& rejected : std::exchange(rejected_publishes_, {})) add_rejected(std::move(rejected));
   const std::uint64_t before = queue.queue->stats().unconfirmed_dead;
-  const SourcePtr source = parts_->sources.adopt(queue);
+  const SourcePtr source = parts_->sources.adopt(queue, parts_->step.now.instant_ms);
   if (source == nullptr) return 0;
   parts_->changed.add(source);
   return before - (source->dead->size() - source->dead->bodies().count());
@@ -96,7 +96,8 @@ std::size_t DeadLetterService::adopt(const LocalQueue& queue) {
 
 void DeadLetterService::add_rejected(broker::RejectedPublish rejected) {
   const LocalQueue* queue = parts_->find(rejected.queue);
-  if (const SourcePtr source = parts_->sources.add_rejected(queue, std::move(rejected))) parts_->changed.add(source);
+  if (const SourcePtr source = parts_->sources.add_rejected(queue, std::move(rejected), parts_->step.now.instant_ms))
+    parts_->changed.add(source);
 }
 
 void DeadLetterService::on_queue_left(QueueId queue) { parts_->sources.remove(queue); }
@@ -132,7 +133,7 @@ std::vector<QueueId> DeadLetterService::run(Rng& rng, const HostEffects& effects
   parts_->turns.run(rng, effects);
   for (const SourcePtr& source : parts_->changed.take()) {
     if (source->orphans != nullptr)
-      parts_->sources.end_orphan_batch(*source);
+      parts_->sources.end_orphan_batch(*source, parts_->step.now.instant_ms);
     else if (source->dead != nullptr)
       resumed.push_back(source->queue);
     if (source->orphans != nullptr) parts_->turns.offer(source);
@@ -168,7 +169,7 @@ void DeadLetterService::request_chunks(std::size_t bytes_ahead, std::vector<brok
 
 void DeadLetterService::on_read_ended(QueueId queue) {
   parts_->reading.erase(queue);
-  parts_->publisher.on_read_ended();
+  parts_->publisher.on_read_ended(queue);
 }
 
 std::size_t DeadLetterService::in_flight_bytes() const { return parts_->publisher.in_flight_bytes(); }

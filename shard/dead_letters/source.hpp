@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -32,16 +33,18 @@ struct Source {
 
   // ---- for Turns and Sources ----
 
-  bool has_turn = false;     // it waits for a turn, for a slow route, or for the end of a congestion
-  bool has_timer = false;    // its unroutable messages will be retried
-  bool is_changed = false;   // it is listed in ChangedSources
-  std::size_t retried = 0;   // how many unroutable messages the last retry had
-  Position last_orphan = 0;  // numbers the rejected publishes, which have no position in their queue
+  bool has_turn = false;                  // it waits for a turn, for a slow route, or for the end of a congestion
+  bool has_timer = false;                 // its unroutable messages will be retried
+  bool is_changed = false;                // it is listed in ChangedSources
+  bool is_slow = false;                   // its last route took more than one attempt
+  std::optional<Revision> unroutable_in;  // the catalog's revision when the timer was set
+  Instant progressed_at = 0;              // when an orphan was last finished, or the first one was added
+  std::size_t retried = 0;                // how many unroutable messages the last retry had
+  Position last_orphan = 0;               // numbers the rejected publishes, which have no position in their queue
   // Its parts of the sums in Sources.
   std::size_t record_bytes = 0;
   std::size_t recurring_bytes = 0;
-  std::size_t orphan_bytes = 0;
-  std::size_t stuck_orphan_bytes = 0;
+  std::size_t orphan_bytes = 0;  // zero unless its orphans are stuck
 };
 using SourcePtr = std::shared_ptr<Source>;
 

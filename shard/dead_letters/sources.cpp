@@ -11,6 +11,7 @@ using broker::DeadMessages;
 
 // Each queue may have this much, so that a huge backlog does not harm a queue with few dead messages.
 constexpr std::size_t kRecordBytesMin = 4 << 10;
+constexpr Instant kStuckAfter_ms = 1000;
 // The memory that a source of orphans takes, and each of its messages besides its footprint.
 constexpr std::size_t kOrphanSourceBytes = 1024;
 constexpr std::size_t kOrphanRecordBytes = 96;
@@ -62,43 +63,41 @@ void Sources::remove(QueueId queue) {
 
 void Sources::count(Source& source) {
   const DeadMessages* dead = source.dead;
-  const bool is_orphaned = dead != nullptr && source.orphans != nullptr;
-  const std::size_t records = dead == nullptr ? 0 : dead->record_bytes();
-  const std::size_t bodies = is_orphaned ? dead->bodies().bytes() + dead->bodies().count() * kOrphanRecordBytes : 0;
-  set_share(records_, source.vhost, source.record_bytes, is_orphaned ? 0 : records);
+  set_share(records_, source.vhost, source.record_bytes, dead == nullptr || source.orphans ? 0 : dead->record_bytes());
   set_share(recurring_, source.vhost, source.recurring_bytes, dead == nullptr ? 0 : dead->recurring_bytes());
-  set_share(orphans_, source.vhost, source.orphan_bytes, is_orphaned ? kOrphanSourceBytes + records + bodies : 0);
-  set_share(stuck_orphans_, source.vhost, source.stuck_orphan_bytes,
-            is_orphaned && dead->has_parked() ? source.orphan_bytes : 0);
 }
 
 // ---- orphans ----
 
-std::size_t Sources::trim_orphans(Source& source) {
+// Orphans that keep moving have no limit of their own. The memory alarm slows their publishers down, and soon ends.
+void Sources::trim_orphans(Source& source, Instant now) {
+  broker::DeadBodies& bodies = source.dead->bodies();
+  const bool is_stuck = source.is_slow || (source.dead->has_parked() && now - source.progressed_at >= kStuckAfter_ms);
   const auto is_over_limit = [&] {
-    count(source);
-    return orphans_.must_give_way(source.vhost, moving_bytes_max()) ||
-           (source.dead->has_parked() && stuck_orphans_.must_give_way(source.vhost, thresholds_.dead_orphan_bytes));
+    const std::size_t bytes =
+        kOrphanSourceBytes + source.dead->record_bytes() + bodies.bytes() + bodies.count() * kOrphanRecordBytes;
+    set_share(stuck_orphans_, source.vhost, source.orphan_bytes, is_stuck && bodies.count() != 0 ? bytes : 0);
+    return source.orphan_bytes != 0 && stuck_orphans_.must_give_way(source.vhost, thresholds_.dead_orphan_bytes);
   };
   std::size_t dropped = 0;
-  for (; source.dead->bodies().count() != 0 && is_over_limit(); ++dropped) source.dead->bodies().erase_newest();
-  return dropped;
+  for (; is_over_limit(); ++dropped) bodies.erase_newest();
+  if (dropped != 0) removals_.record(broker::RemovalReason::dead_letter_unconfirmed, source.queue, dropped);
 }
 
-SourcePtr Sources::adopt(const LocalQueue& queue) {
-  const SourcePtr source = follow(queue, broker::QueuePhase::deleting, 0);
+SourcePtr Sources::adopt(const LocalQueue& queue, Instant now) {
+  const SourcePtr source = follow(queue, broker::QueuePhase::deleting, now);
   if (source == nullptr || source->is_delayed) return nullptr;
   of_queues_.erase(queue.ref.id);
   source->orphans = queue.queue->take_dead_messages();
   source->orphans->take_finished([](const DeadMessages::Finished&) {});
   source->orphans->release_all();
-  source->orphans->status = {};
+  source->progressed_at = std::min(now, std::exchange(source->orphans->status, {}).stuck_since);
   source->orphans->bodies().detach();
   count(*source);
   return source;
 }
 
-SourcePtr Sources::add_rejected(const LocalQueue* queue, broker::RejectedPublish rejected) {
+SourcePtr Sources::add_rejected(const LocalQueue* queue, broker::RejectedPublish rejected, Instant now) {
   if (queue == nullptr) {
     removals_.record(broker::RemovalReason::length_limit, rejected.queue);
     return nullptr;
@@ -109,6 +108,7 @@ SourcePtr Sources::add_rejected(const LocalQueue* queue, broker::RejectedPublish
     source->orphans = std::make_unique<DeadMessages>();
     source->dead = source->orphans.get();
     source->is_published_once = true;
+    source->progressed_at = now;
   }
   source->settings = queue->dead_letters;
   const Position position = ++source->last_orphan;
@@ -118,10 +118,9 @@ SourcePtr Sources::add_rejected(const LocalQueue* queue, broker::RejectedPublish
   return source;
 }
 
-void Sources::end_orphan_batch(Source& source) {
-  source.dead->take_finished([](const DeadMessages::Finished&) {});
-  if (const std::size_t dropped = trim_orphans(source); dropped != 0)
-    removals_.record(broker::RemovalReason::dead_letter_unconfirmed, source.queue, dropped);
+void Sources::end_orphan_batch(Source& source, Instant now) {
+  source.dead->take_finished([&](const DeadMessages::Finished&) { source.progressed_at = now; });
+  trim_orphans(source, now);
   if (source.dead->bodies().count() == 0) {
     source.dead = nullptr;
     source.orphans.reset();
@@ -137,11 +136,7 @@ bool Sources::has_too_many_parked(const Source& source) {
 }
 
 bool Sources::has_too_many_recurring(VhostId vhost) const {
-  return recurring_.must_give_way(vhost, moving_bytes_max());
-}
-
-std::size_t Sources::moving_bytes_max() const {
-  return std::max(thresholds_.dead_orphan_bytes, thresholds_.unacked_bytes);
+  return recurring_.must_give_way(vhost, std::max(thresholds_.dead_orphan_bytes, thresholds_.unacked_bytes));
 }
 
 }  // namespace warren::shard::dead_letters

@@ -28,11 +28,11 @@ class Sources {
 
   // Takes the dead messages out of a deleted queue, and drops those that are paged out. Null: there are
   // none.
-  SourcePtr adopt(const LocalQueue& queue);
+  SourcePtr adopt(const LocalQueue& queue, Instant now);
   // Returns the source that has the publish now. Null: its queue has left the shard.
-  SourcePtr add_rejected(const LocalQueue* queue, broker::RejectedPublish rejected);
+  SourcePtr add_rejected(const LocalQueue* queue, broker::RejectedPublish rejected, Instant now);
   // Removes the finished orphans, as a queue does at the end of its batch. Drops and counts those that do not fit.
-  void end_orphan_batch(Source& source);
+  void end_orphan_batch(Source& source, Instant now);
 
   // ---- limits ----
 
@@ -46,10 +46,8 @@ class Sources {
  private:
   // Updates the sums with the source's current sizes.
   void count(Source& source);
-  // Drops the source's newest orphans while they exceed a limit. Returns their number.
-  std::size_t trim_orphans(Source& source);
-  // The limit for all orphans, and for messages that have died before. Both may be as large as a consumer's rejections.
-  std::size_t moving_bytes_max() const;
+  // Drops and counts the source's newest orphans while they are stuck, and exceed their limit.
+  void trim_orphans(Source& source, Instant now);
 
   broker::RemovalRecorder& removals_;
   const Thresholds& thresholds_;
@@ -57,8 +55,7 @@ class Sources {
   std::map<QueueId, SourcePtr> of_rejected_;  // the rejected publishes of each queue
   VhostShares records_;
   VhostShares recurring_;
-  VhostShares orphans_;
-  VhostShares stuck_orphans_;  // those of the sources with parked messages
+  VhostShares stuck_orphans_;
 };
 
 }  // namespace warren::shard::dead_letters

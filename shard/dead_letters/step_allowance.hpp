@@ -42,7 +42,8 @@ class StepAllowance {
   // The target takes its copy in this step, and may turn it into another dead letter.
   static constexpr std::uint64_t kCopyUnits = 300;
   static constexpr std::size_t kBytesPerUnit = 4;
-  static constexpr std::size_t kCopyRecordBytes = 1024;
+  // More than a copy takes, so that the credit limits their number too.
+  static constexpr std::size_t kCopyRecordBytes = 2048;
 
   std::int64_t units_left_;
   std::weak_ptr<const SharedBytes> last_body_;

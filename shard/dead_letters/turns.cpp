@@ -41,6 +41,7 @@ void Turns::offer(const SourcePtr& source) {
   if (source->dead == nullptr) return;
   if (source->dead->parked_for(DeadMessages::kNoRoute) != 0 && !std::exchange(source->has_timer, true)) {
     const Instant delay_ms = kUnroutableRetry_ms + static_cast<Instant>(source->retried / kUnroutablePerMillisecond);
+    source->unroutable_in = parts_.catalog.revision();
     retries_.emplace(parts_.step.now.instant_ms + (source->is_delayed ? kExchangeRetry_ms : delay_ms), source);
   }
   if (source->has_turn || !can_route(*source)) return;
@@ -58,12 +59,22 @@ void Turns::retry_unroutable() {
   while (deadline() <= parts_.step.now.instant_ms) {
     const SourcePtr source = std::move(retries_.extract(retries_.begin()).mapped());
     source->has_timer = false;
+    source->unroutable_in.reset();
     if (source->dead == nullptr) continue;
     source->retried = source->dead->parked_for(DeadMessages::kNoRoute);
     source->dead->retry_unroutable();
     parts_.changed.add(source);
     offer(source);
   }
+}
+
+// The definitions have changed, and a later message has a route, so the unroutable ones probably have one too. They
+// must go first. This happens at most once between two regular retries, however often definitions change.
+bool Turns::retry_early(Source& source) const {
+  if (!source.unroutable_in || *source.unroutable_in == parts_.catalog.revision()) return false;
+  source.unroutable_in.reset();
+  source.dead->retry_unroutable();
+  return true;
 }
 
 void Turns::run(Rng& rng, const HostEffects& effects) {
@@ -111,9 +122,12 @@ bool Turns::take_turn(const SourcePtr& source, bool is_slow_turn, Rng& rng, cons
   }
   broker::ResumableRoute progress;
   if (std::optional<RoutedLetter> routed = route(*source, next.reason, *next.message, progress, rng)) {
-    publish(source, dead.take(), *next.message, *std::move(routed), effects);
+    source->is_slow = false;
+    if (routed->targets.empty() || !retry_early(*source))
+      publish(source, dead.take(), *next.message, *std::move(routed), effects);
     return true;
   }
+  source->is_slow = true;
   SlowVhost& slow = slow_[source->vhost];
   if (is_slow_turn || (!slow.route && slow.sources.empty()))
     slow.route = SlowRoute{source, dead.take(), next.message, std::move(progress)};
@@ -157,7 +171,7 @@ std::optional<RoutedLetter> Turns::route(const Source& source, broker::DeathReas
   return routed;
 }
 
-void Turns::publish(const SourcePtr& source, const broker::DeadMessage& dead, const broker::Message& message,
+void Turns::publish(const SourcePtr& source, broker::DeadMessage dead, const broker::Message& message,
                     RoutedLetter routed, const HostEffects& effects) {
   parts_.changed.add(source);
   for (const ExchangeId history : routed.histories) effects.history.push_back({history, routed.letter});
@@ -177,6 +191,7 @@ void Turns::publish(const SourcePtr& source, const broker::DeadMessage& dead, co
   if (routed.cycles != 0 || routed.targets.empty())
     parts_.removals.record(reason, source->queue, std::max<std::size_t>(routed.cycles, 1));
   if (routed.targets.empty()) return source->dead->end_claim(dead.position, DeadMessages::Outcome::unroutable);
+  dead.is_shared = routed.targets.size() > 1;
   source->dead->add_claims(dead.position, routed.targets.size() - 1);
   for (const broker::QueueDefinition* target : routed.targets)
     parts_.publisher.publish(source, dead, routed.letter, is_confirmed, *target, effects.queue_commands);

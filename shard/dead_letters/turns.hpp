@@ -60,6 +60,8 @@ class Turns {
   static bool can_route(const Source& source);
   bool has_slow_turns() const { return !slow_.empty() && !parts_.step.conditions.is_congested; }
   void retry_unroutable();
+  // Returns whether the source's unroutable messages have returned to the front.
+  bool retry_early(Source& source) const;
   // Routes the source's next message, or begins to. Returns true if the message is done, so that the next may follow.
   bool take_turn(const SourcePtr& source, bool is_slow_turn, Rng& rng, const HostEffects& effects);
   void take_slow_turn(Rng& rng, const HostEffects& effects);
@@ -68,8 +70,8 @@ class Turns {
   std::optional<RoutedLetter> route(const Source& source, broker::DeathReason reason, const broker::Message& message,
                                     broker::ResumableRoute& progress, Rng& rng);
   // Takes over the message's claim in flight.
-  void publish(const SourcePtr& source, const broker::DeadMessage& dead, const broker::Message& message,
-               RoutedLetter routed, const HostEffects& effects);
+  void publish(const SourcePtr& source, broker::DeadMessage dead, const broker::Message& message, RoutedLetter routed,
+               const HostEffects& effects);
 
   Parts parts_;
   std::map<VhostId, Ring<SourcePtr>> sources_;  // that wait for a turn; no list is empty

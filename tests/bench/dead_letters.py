@@ -53,7 +53,7 @@ def prepare_retry_loop(node, count: int, is_persistent: bool) -> Callable[[], No
 
     # The deliveries are only counted, because decoding them would take longer than the broker's work.
     def run() -> None:
-        channel.send("basic.consume", queue="q.0", no_wait=True)
+        channel.send("basic.consume", queue="q.0")
         received, tail = 0, b""
         while received < count:
             data = tail + channel.connection.socket.recv(1 << 20)

@@ -15,7 +15,9 @@ constexpr std::size_t kLookupsMax = 4096;
 }  // namespace
 
 const QueuedMessage* DeadBodies::find(Position position) const {
-  const auto found = in_memory_.find(position);
+  // Messages mostly leave in the order of their positions.
+  const auto first = in_memory_.begin();
+  const auto found = first != in_memory_.end() && first->first == position ? first : in_memory_.find(position);
   return found == in_memory_.end() ? nullptr : &found->second.queued;
 }
 
@@ -98,14 +100,16 @@ void DeadBodies::on_chunk_written(Level level, Position chunk) {
 
 // ---- reading ----
 
-void DeadBodies::request(const DeadList& list, std::size_t bytes_ahead, QueueRef queue,
+void DeadBodies::request(const DeadList& list, std::size_t count, std::size_t bytes_ahead, QueueRef queue,
                          std::vector<ChunkRequest>& loads) {
   std::set<ChunkStart> counted;
   std::size_t bytes = 0;
   std::size_t lookups = 0;
-  for (std::size_t index = 0; index < list.runs().size(); ++index) {
+  for (std::size_t index = 0; index < list.runs().size() && count != 0; ++index) {
     const DeadList::Run& run = list.runs()[index];
-    const Position last = run.first + run.count - 1;
+    const std::size_t length = std::min<std::size_t>(run.count, count);
+    const Position last = run.first + length - 1;
+    count -= length;
     for (Position position = run.first; position <= last; ++position) {
       if (++lookups > kLookupsMax) return;
       const std::optional<ChunkStart> chunk = in_memory_.contains(position) ? std::nullopt : find_chunk(position);

@@ -61,8 +61,10 @@ class DeadBodies {
 
   // ---- reading ----
 
-  // Requests the chunks for about the first `bytes_ahead` of the list, unless they are being read.
-  void request(const DeadList& list, std::size_t bytes_ahead, QueueRef queue, std::vector<ChunkRequest>& loads);
+  // Requests the chunks for the first `count` messages of the list, up to about `bytes_ahead`, unless they are being
+  // read.
+  void request(const DeadList& list, std::size_t count, std::size_t bytes_ahead, QueueRef queue,
+               std::vector<ChunkRequest>& loads);
   // Takes the requested messages from a chunk. Returns the positions that the chunk lacks, because it is corrupt; the
   // caller removes them from the chunk index. Requires: `messages` is sorted by position.
   std::vector<Position> on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages);

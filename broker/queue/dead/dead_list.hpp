@@ -15,6 +15,7 @@ struct DeadMessage {
   Position position = 0;
   DeathReason reason = DeathReason::rejected;
   bool is_repeated = false;  // a target may have received the dead letter before
+  bool is_shared = false;    // it was routed to more than one target
 };
 
 // Stores consecutive positions as one run, so a backlog that expires or overflows needs almost no memory.
@@ -25,6 +26,7 @@ class DeadList {
     std::uint32_t count = 1;
     DeathReason reason = DeathReason::rejected;
     bool is_repeated = false;
+    bool is_shared = false;
   };
 
   bool empty() const { return size_ == 0; }
@@ -34,7 +36,10 @@ class DeadList {
   std::size_t record_bytes() const { return 2 * runs_.size() * sizeof(Run); }
 
   // front() and pop_front() require: not empty.
-  DeadMessage front() const { return {runs_.front().first, runs_.front().reason, runs_.front().is_repeated}; }
+  DeadMessage front() const {
+    const Run& run = runs_.front();
+    return {run.first, run.reason, run.is_repeated, run.is_shared};
+  }
   DeadMessage pop_front() {
     const DeadMessage dead = front();
     --size_;
@@ -48,13 +53,13 @@ class DeadList {
     if (!runs_.empty() && can_join(runs_.back(), dead) && runs_.back().first + runs_.back().count == dead.position)
       ++runs_.back().count;
     else
-      runs_.push_back({dead.position, 1, dead.reason, dead.is_repeated});
+      runs_.push_back(run_of(dead));
   }
 
   void push_front(const DeadMessage& dead) {
     ++size_;
     if (runs_.empty() || !can_join(runs_.front(), dead) || dead.position + 1 != runs_.front().first)
-      return runs_.push_front({dead.position, 1, dead.reason, dead.is_repeated});
+      return runs_.push_front(run_of(dead));
     --runs_.front().first;
     ++runs_.front().count;
   }
@@ -66,8 +71,11 @@ class DeadList {
   }
 
  private:
+  static Run run_of(const DeadMessage& dead) {
+    return {dead.position, 1, dead.reason, dead.is_repeated, dead.is_shared};
+  }
   static bool can_join(const Run& run, const DeadMessage& dead) {
-    return run.reason == dead.reason && run.is_repeated == dead.is_repeated &&
+    return run.reason == dead.reason && run.is_repeated == dead.is_repeated && run.is_shared == dead.is_shared &&
            run.count < std::numeric_limits<std::uint32_t>::max();
   }
 

@@ -8,6 +8,7 @@ namespace {
 // About what the service routes in one step.
 constexpr std::size_t kEnoughMessages = 1024;
 constexpr std::size_t kEnoughBytes = 4 << 20;
+constexpr std::size_t kTargetReadsMax = 4;
 constexpr std::size_t kClaimRecordBytes = 48;
 constexpr std::size_t kListRecordBytes = 256;
 
@@ -21,10 +22,6 @@ std::size_t recurring_bytes_of(const Message& message) {
 std::size_t DeadMessages::parked_for(QueueId target) const {
   const auto found = parked_.find(target);
   return found == parked_.end() ? 0 : found->second.size();
-}
-
-QueueId DeadMessages::most_parked_target() const {
-  return std::ranges::max_element(parked_, {}, [](const auto& entry) { return entry.second.size(); })->first;
 }
 
 std::size_t DeadMessages::routed_record_bytes() const {
@@ -59,11 +56,19 @@ DeadMessages::Finished DeadMessages::forget(Position position, Outcome outcome) 
       is_size_known ? std::min<std::uint64_t>(body_bytes_, queued->message->body_bytes()) : body_bytes_ / size_;
   --size_;
   const bool may_be_persistent = queued == nullptr || queued->message->traits().persistent;
-  return {position, outcome, may_be_persistent, bodies_.erase(position)};
+  const std::optional<Level> level = bodies_.erase(position);
+  if (!level && purged_ != 0) --purged_;
+  return {position, outcome, may_be_persistent, level};
+}
+
+void DeadMessages::purge(Position position) {
+  bodies_.erase(position);
+  ++purged_;
 }
 
 bool DeadMessages::is_behind() const {
-  return waiting_.size() >= kEnoughMessages || (!waiting_.empty() && bodies_.bytes() >= kEnoughBytes);
+  const std::size_t mean_bytes = bodies_.bytes() / std::max<std::size_t>(bodies_.count(), 1);
+  return waiting_.size() >= kEnoughMessages || waiting_.size() * mean_bytes >= kEnoughBytes;
 }
 
 DeadBodies::Surplus DeadMessages::page_out(std::size_t bytes_max, std::size_t kept_bytes) {
@@ -71,11 +76,13 @@ DeadBodies::Surplus DeadMessages::page_out(std::size_t bytes_max, std::size_t ke
 }
 
 void DeadMessages::request_chunks(std::size_t bytes_ahead, QueueRef queue, std::vector<ChunkRequest>& loads) {
-  if (std::exchange(needs_waiting_, false)) bodies_.request(waiting_, bytes_ahead, queue, loads);
+  if (std::exchange(needs_waiting_, false)) bodies_.request(waiting_, waiting_.size(), bytes_ahead, queue, loads);
   // Many targets that recover together take turns.
-  for (const std::size_t before = loads.size(); !needed_targets_.empty() && loads.size() == before;)
-    if (const auto list = parked_.find(needed_targets_.extract(needed_targets_.begin()).value()); list != parked_.end())
-      bodies_.request(list->second, bytes_ahead, queue, loads);
+  for (const std::size_t before = loads.size(); !needed_targets_.empty() && loads.size() < before + kTargetReadsMax;) {
+    const auto needed = needed_targets_.extract(needed_targets_.begin());
+    if (const auto list = parked_.find(needed.key()); list != parked_.end())
+      bodies_.request(list->second, needed.mapped(), bytes_ahead, queue, loads);
+  }
 }
 
 // ---- for the service ----
@@ -86,12 +93,12 @@ void DeadMessages::on_replicated(std::uint64_t ticket, bool is_uncertain) {
   if (is_uncertain) uncertain_ = waiting_.size() - unreplicated_;
 }
 
-DeadMessages::Next DeadMessages::next(std::optional<QueueId> target) {
+DeadMessages::Next DeadMessages::next(std::optional<QueueId> target, std::size_t count) {
   const DeadMessage dead = (target ? parked_.at(*target) : waiting_).front();
   if (const QueuedMessage* queued = bodies_.find(dead.position)) return {dead.reason, queued->message};
   if (!bodies_.find_chunk(dead.position)) return {dead.reason};
   if (target)
-    needed_targets_.insert(*target);
+    needed_targets_[*target] = count;
   else
     needs_waiting_ = true;
   return {dead.reason, {}, true};

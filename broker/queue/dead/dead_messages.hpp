@@ -1,11 +1,11 @@
 // The dead messages of one queue, and their states (docs/internals/dead-letters.md).
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
 #include <utility>
 #include <vector>
 
@@ -38,13 +38,14 @@ class DeadMessages {
   bool empty() const { return size_ == 0; }
   // The number of messages that the queue has added and not removed.
   std::size_t size() const { return size_; }
+  // Without those that purge() has removed, which stay in their lists until the service reaches them.
+  std::size_t unpurged() const { return size_ - std::min(size_, purged_); }
   // The size of their bodies. A message that is removed while it is paged out counts with the mean size.
   std::uint64_t body_bytes() const { return body_bytes_; }
   std::size_t waiting() const { return waiting_.size(); }
   std::size_t parked_for(QueueId target) const;
   bool has_parked() const { return !parked_.empty(); }
-  // The target with the most parked messages. Requires: has_parked().
-  QueueId most_parked_target() const;
+  const std::map<QueueId, DeadList>& parked() const { return parked_; }
   // The memory that the messages use even if all are paged out: those that are routed, and all.
   std::size_t routed_record_bytes() const;
   std::size_t record_bytes() const { return waiting_.record_bytes() + routed_record_bytes(); }
@@ -67,6 +68,8 @@ class DeadMessages {
   // Lets the service take the messages that were added since the last call: at once, or through an event that waits for
   // the mirrors. Requires: called at the end of each batch.
   void end_batch(QueueRef queue, QueueEffects& effects);
+  // Drops the body of a message that the queue removes although it is not finished.
+  void purge(Position position);
   struct Finished {
     Position position = 0;
     Outcome outcome = Outcome::other;
@@ -101,8 +104,10 @@ class DeadMessages {
     bool is_paged_out = false;
   };
   // Returns the first waiting message, or the first one that is parked for `target`. If it is paged out, the next
-  // request_chunks() reads it. Requires: there is one that can be taken.
-  Next next(std::optional<QueueId> target = {});
+  // request_chunks() reads it, and for a target `count` messages in all. Requires: there is one that can be taken.
+  Next next(std::optional<QueueId> target = {}, std::size_t count = 1);
+  // Whether the chunk that next() has missed for the target is still to be requested.
+  bool needs_chunks(QueueId target) const { return needed_targets_.contains(target); }
   // Puts the claim of that message in flight, and returns the message.
   DeadMessage take(std::optional<QueueId> target = {});
   // Adds claims in flight to a message that has one.
@@ -126,6 +131,7 @@ class DeadMessages {
   FlatMap<Position, std::size_t> further_claims_;  // for messages with more than one claim
   std::vector<std::pair<Position, Outcome>> finished_;
   std::size_t size_ = 0;
+  std::size_t purged_ = 0;
   std::uint64_t body_bytes_ = 0;
   std::size_t parked_bytes_ = 0;  // the record_bytes() of parked_
   std::size_t recurring_bytes_ = 0;
@@ -134,7 +140,7 @@ class DeadMessages {
   std::size_t unreplicated_ = 0;  // the last messages of waiting_, of whose death the mirrors may not know
   std::size_t uncertain_ = 0;     // the first messages of waiting_, which count as repeated
   bool needs_waiting_ = false;
-  std::set<QueueId> needed_targets_;
+  std::map<QueueId, std::size_t> needed_targets_;  // with the number of messages to read
 };
 
 }  // namespace warren::broker

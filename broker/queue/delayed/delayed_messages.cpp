@@ -74,6 +74,11 @@ bool DelayedMessages::is_due(Position position) const {
   return mask != due_bits_.end() && (mask->second & bit_of(position)) != 0;
 }
 
+void DelayedMessages::unmark_due(Position position) {
+  const auto mask = due_bits_.find(position / kBitsPerMask);
+  if ((mask->second ^= bit_of(position)) == 0) due_bits_.erase(mask);
+}
+
 bool DelayedMessages::may_have_due(Position first, Position last) const {
   const auto mask = due_bits_.lower_bound(first / kBitsPerMask);
   return mask != due_bits_.end() && mask->first <= last / kBitsPerMask;
@@ -82,6 +87,7 @@ bool DelayedMessages::may_have_due(Position first, Position last) const {
 void DelayedMessages::end_due_batch(bool in_wal, QueueEffects& effects) {
   if (!is_at_rest(effects.phase))
     due_->take_finished([&](const DeadMessages::Finished& one) {
+      if (is_due(one.position)) unmark_due(one.position);
       if (remove(one.position, in_wal) && one.outcome == DeadMessages::Outcome::unroutable)
         effects.count(&MessageCounts::drop_unroutable);
     });
@@ -99,8 +105,8 @@ bool DelayedMessages::remove(Position position, bool in_wal) {
       is_size_known ? std::min<std::uint64_t>(body_bytes_, queued->message->body_bytes()) : body_bytes_ / size_;
   if (queued != nullptr) erase_from_memory(*queued);
   if (is_due(position)) {
-    due_->bodies().erase(position);
-    if ((due_bits_[position / kBitsPerMask] ^= bit_of(position)) == 0) due_bits_.erase(position / kBitsPerMask);
+    due_->purge(position);
+    unmark_due(position);
   }
   --size_;
   storage_->on_removed(0, position, in_wal);

@@ -95,6 +95,8 @@ class DelayedMessages final : public QueueMessages {
   // Null: the message is not in memory.
   const QueuedMessage* find(Position position) const;
   bool is_due(Position position) const;
+  // Requires: is_due(position).
+  void unmark_due(Position position);
   // Whether a message at first..last is due, or one next to them.
   bool may_have_due(Position first, Position last) const;
   const QueuedMessage& insert(ByPosition& into, QueuedMessage queued);

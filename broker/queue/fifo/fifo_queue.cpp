@@ -351,6 +351,13 @@ MessageBreakdown FifoQueue::breakdown() const {
     if (has_client) found.unacked_body_bytes += message == nullptr ? delivery.body_bytes : message->body_bytes();
     if (message == nullptr || message->traits().persistent) ++found.persistent;
   });
+  if (const DeadMessages* dead = messages_.dead()) {
+    found.unacked_in_memory += dead->bodies().count();
+    found.unacked_body_bytes += dead->body_bytes();
+    found.persistent += dead->size();
+    dead->bodies().for_each(
+        [&](const QueuedMessage& one) { found.persistent -= one.message->traits().persistent ? 0 : 1; });
+  }
   if (!messages_.is_durable()) found.persistent = 0;
   return found;
 }

@@ -270,3 +270,15 @@ def test_operators_see_the_dead_letters_that_a_queue_holds(cluster):
     assert re.match(r"Queue 'source' .* holding 3 dead letters .* waits for queue 'full' .* it is full", problem["text"])
     channel.send("queue.delete", queue="source", if_empty=True)
     assert channel.expect("channel.close").reply_code == 406
+
+
+def test_rejected_publishes_outrun_a_healthy_target_without_loss(cluster):
+    a, b = cluster.form("disc", "disc", options=("--shards", "1"))
+    b.declare(queue="dead", durable=True)
+    channel = a.channel()
+    arguments = {"x-max-length": 0, "x-overflow": "reject-publish-dlx", "x-dead-letter-exchange": "", "x-dead-letter-routing-key": "dead"}
+    call(channel, "queue.declare", queue="source", durable=True, arguments=arguments)
+    for _ in range(4000):
+        channel.publish("source", bytes(60_000), delivery_mode=2)
+    observer = confirming(b, {})
+    wait_for(lambda: count_of(observer, "dead") == 4000, PATIENCE_S, "all dead letters arrive")

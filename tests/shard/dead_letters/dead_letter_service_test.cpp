@@ -239,15 +239,45 @@ TEST_CASE("a dead letter for a queue that moves is confirmed by its former or it
   CHECK(world.sent() == "b*");
 }
 
-TEST_CASE("parked messages end with their target") {
+TEST_CASE("the messages that are parked for a deleted queue are routed again") {
   DeadLetterFixture world;
+  bool is_replaced = false;
+  SUBCASE("the queue stays deleted") {}
+  SUBCASE("it is declared again") { is_replaced = true; }
   world.publish("ab");
   world.sent();
   world.reject("ab");
   world.apply(broker::DeleteQueue{world.target.id});
   world.advance(20);
+  if (is_replaced) world.declare_queue("target", kOther, true);
+  world.advance(2000);
+  CHECK(world.sent() == (is_replaced ? "ab" : ""));
+  CHECK(world.removed(RemovalReason::dead_letter_unroutable) == (is_replaced ? 0 : 2));
+}
+
+TEST_CASE("the deletion of one target repeats nothing for the others") {
+  DeadLetterFixture world(amqp::Table{{{"x-dead-letter-exchange", "amq.fanout"}}});
+  for (const char* queue : {"target", "healthy"})
+    world.apply(broker::Bind{VhostId(1), "amq.fanout", broker::DestinationKind::queue, queue, "", {}});
+  world.publish("a");
+  const QueueId first = world.queue_commands.front().to.id;
+  world.sent();
+  world.reject("a");
+  world.confirm("a");
+  world.apply(broker::DeleteQueue{first});
+  for (int i = 0; i < 2; ++i) world.advance(2000);
+  CHECK(world.sent() == "");
   CHECK(world.held() == 0);
-  CHECK(world.removed(RemovalReason::queue_gone) == 2);
+  CHECK(world.removed(RemovalReason::queue_gone) == 1);
+}
+
+TEST_CASE("a dead letter does not pass unroutable ones when their target is declared") {
+  DeadLetterFixture world;
+  world.catalog.set_peers(broker::testing::unresponsive({kOther}));
+  world.publish("ab", "new");
+  world.declare_queue("new", kLocalNode, true);
+  world.publish("c", "new");
+  CHECK(world.sent() == "abc");
 }
 
 TEST_CASE("a queue that has left the shard publishes nothing more") {
@@ -273,11 +303,11 @@ TEST_CASE("parked messages outlive their queue as far as there is memory for the
   world.sent();
   world.reject("ab");
   world.delete_source();
-  world.advance(20);
+  world.advance(1000);
   CHECK(world.removed(RemovalReason::queue_deleted) == 0);
   CHECK(world.removed(RemovalReason::dead_letter_unconfirmed) == (has_room ? 0 : 2));
-  CHECK(world.sent() == (has_room ? "a" : ""));
-  if (has_room) world.confirm("a");
+  CHECK(world.sent() == "a");
+  world.confirm("a");
   CHECK(world.sent() == (has_room ? "b" : ""));
   if (has_room) world.confirm("b");
   CHECK(world.service().orphan_bytes() == 0);

@@ -43,7 +43,9 @@ void OverloadWork::run_stuck_target() {
   declare("healthy", healthy_node());
   // A route through two exchanges can take more than one step.
   const bool has_long_route = rng_.one_in(2);
-  declare("retries", 0, expiring_into(has_long_route ? "amq.headers" : "amq.topic", 20));
+  amqp::Table dying = expiring_into(has_long_route ? "amq.headers" : "amq.topic", 20);
+  if (rng_.one_in(3)) dying.set("x-max-length", std::int64_t{10});
+  declare("retries", 0, std::move(dying));
   if (has_long_route) bind("amq.headers", "amq.topic", "", broker::DestinationKind::exchange);
   bind("amq.fanout", "retries", "");
   bind("amq.topic", "stuck", "#.stuck");
@@ -63,23 +65,29 @@ void OverloadWork::run_stuck_target() {
   }
   const bool goes_to_both = rng_.one_in(3);
   const std::size_t stuck_count = 1300 + rng_.below(300);
-  publisher.publish({goes_to_both ? "healthy.stuck" : "stuck", stuck_count, rng_.below(200), "amq.fanout"});
-  publisher.publish({"healthy", 20, 0, "amq.fanout"});
+  const bool is_persistent = fault != Fault::freeze || rng_.one_in(2);
+  publisher.publish({.routing_key = goes_to_both ? "healthy.stuck" : "stuck",
+                     .count = stuck_count,
+                     .body_bytes = rng_.below(200),
+                     .exchange = "amq.fanout",
+                     .is_persistent = is_persistent});
+  publisher.publish({.routing_key = "healthy", .count = 20, .exchange = "amq.fanout", .is_persistent = is_persistent});
   const std::size_t healthy_count = (goes_to_both ? stuck_count : 0) + 20;
   if (!expect_confirms(kServedMeanwhile, kServedWithin, publisher)) return;
   if (!expect_messages(kServedMeanwhile, kServedWithin, healthy, healthy_count)) return;
 
   publisher.has_hung_up = healthy.has_hung_up = true;
-  const bool restarts_source = rng_.one_in(3);
+  const bool restarts_source = is_persistent && rng_.one_in(3);
   if (restarts_source) world_.crash(node(0), rng_.one_in(2) ? CrashKind::process : CrashKind::power, kSecond);
   world_.run_until(fault == Fault::full_queue ? sim.now + 3 * kSecond : fault_ends + 3 * kSecond);
   if (!converge()) return;
   ScriptedClient& stuck = connect("late consumer", 1);
   if (sim.failed()) return;
   stuck.consume("stuck");
-  if (!expect_messages(kLosesNothing, kRecoversWithin, stuck, stuck_count)) return;
   // A flooded node rejects dead letters, just as a full queue does.
   const bool may_reject = fault == Fault::full_queue || world_.storage_plan_.ceilings.flooded_bytes() < (1 << 20);
+  if (may_reject && !is_persistent) return;
+  if (!expect_messages(kLosesNothing, kRecoversWithin, stuck, stuck_count)) return;
   if (!may_reject && !restarts_source && !stuck.has_kept_order())
     sim.fail("dead letters for a target that does not reject them keep their order", "one has overtaken another");
 }
