@@ -65,7 +65,9 @@ void OverloadWork::run_stuck_target() {
   }
   const bool goes_to_both = rng_.one_in(3);
   const std::size_t stuck_count = 1300 + rng_.below(300);
-  const bool is_persistent = fault != Fault::freeze || rng_.one_in(2);
+  // A flooded node rejects dead letters, just as a full queue does. Only persistent ones are retried.
+  const bool may_reject = fault == Fault::full_queue || world_.storage_plan_.ceilings.flooded_bytes() < (1 << 20);
+  const bool is_persistent = fault != Fault::freeze || rng_.one_in(2) || may_reject;
   publisher.publish({.routing_key = goes_to_both ? "healthy.stuck" : "stuck",
                      .count = stuck_count,
                      .body_bytes = rng_.below(200),
@@ -84,9 +86,6 @@ void OverloadWork::run_stuck_target() {
   ScriptedClient& stuck = connect("late consumer", 1);
   if (sim.failed()) return;
   stuck.consume("stuck");
-  // A flooded node rejects dead letters, just as a full queue does.
-  const bool may_reject = fault == Fault::full_queue || world_.storage_plan_.ceilings.flooded_bytes() < (1 << 20);
-  if (may_reject && !is_persistent) return;
   if (!expect_messages(kLosesNothing, kRecoversWithin, stuck, stuck_count)) return;
   if (!may_reject && !restarts_source && !stuck.has_kept_order())
     sim.fail("dead letters for a target that does not reject them keep their order", "one has overtaken another");
