@@ -410,10 +410,12 @@ CatalogActions CatalogReplica::replace(const broker::CatalogImage& image) {
 void CatalogReplica::compare_nodes(const Former& former, CatalogActions& actions) const {
   // Revisions of two generations cannot be compared, so a batch that waits for one might wait for ever. Two nodes
   // need no reset, which could arrive after this one is listed as running: each has marked the other down before it
-  // committed anything alone, so their batches name only revisions that both generations have.
+  // committed anything alone, so their batches name only revisions that both generations have. That is not so if the
+  // partner had rejoined the discarded generation, and then continued alone before it received the log.
   const bool is_pair = former.partner && former.partner == cluster::find_partner(catalog_, self_);
   const bool is_forced = former.generations != catalog_.counters().generations.ids;
-  const bool has_foreign_revisions = !is_pair && is_forced;
+  const bool has_lost =
+      !former.generations.empty() && !catalog_.counters().generations.contains(former.generations.back());
   for (const broker::NodeDefinition& was : former.nodes) {
     if (was.id == self_) continue;
     const broker::NodeDefinition* now = catalog_.node(was.id);
@@ -423,7 +425,7 @@ void CatalogReplica::compare_nodes(const Former& former, CatalogActions& actions
     if (was_in_use && is_down && (ended || is_forced)) {
       actions.push_back(DropPeer{{was.id, ended}, true});
     } else {
-      if (has_foreign_revisions)
+      if (is_pair ? has_lost && was.running : is_forced)
         actions.push_back(DropPeer{{was.id, false}, true});
       else if (!ended && now->down_count != was.down_count)
         actions.push_back(AwaitPeer{was.id});
