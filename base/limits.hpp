@@ -116,7 +116,7 @@ inline constexpr std::size_t kDeferredBytesMax = 256 << 10;
 
 // Bytes of publishes that a shard may have in flight to another shard. Beyond it the sessions of publishers stop
 // reading from their sockets. Sum: one window for each pair of shards, which each publisher can exceed by a message,
-// and the memory alarm. Dead letters have no publisher, and wait in DeadLetterLines.
+// and the memory alarm. Dead letters have no publisher, and have their own credit.
 inline constexpr std::int64_t kPublishWindowBytes = 8 << 20;
 
 // Bytes of deliveries and catch-up that a shard may have in flight to another node: at first, and on a fast link.
