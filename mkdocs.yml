@@ -103,6 +103,7 @@ nav:
       - internals/placement.md
       - internals/lanes.md
       - internals/two-node-split.md
+      - internals/dead-letters.md
       - internals/recovery.md
       - internals/compatibility.md
       - repository/CONTRIBUTING.md
