@@ -1,6 +1,7 @@
 #include "broker/queue/delayed/delayed_messages.hpp"
 
 #include <algorithm>
+#include <bit>
 
 #include "broker/queue/fifo/cold_ranges.hpp"
 
@@ -125,8 +126,11 @@ std::int64_t DelayedMessages::overdue_ms() const {
   Instant first = now_.instant_ms;
   for (const std::set<DueKey>* keys : {&waiting_, &cold_})
     if (!keys->empty()) first = std::min(first, keys->begin()->first);
-  if (!due_bits_.empty()) first = std::min(first, due_->status.stuck_since);
-  return now_.instant_ms - first;
+  if (due_bits_.empty()) return now_.instant_ms - first;
+  // The due time of a paged-out message is unknown, but it is no later than the time at which it got stuck.
+  const auto& [block, mask] = *due_bits_.begin();
+  const QueuedMessage* oldest = due_->bodies().find(block * kBitsPerMask + std::countr_zero(mask));
+  return now_.instant_ms - std::min({first, due_->status.stuck_since, oldest == nullptr ? kNever : oldest->deadline});
 }
 
 // ---- reading chunks ----
