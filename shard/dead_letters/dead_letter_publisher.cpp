@@ -24,8 +24,7 @@ constexpr Instant kPoll_ms = 100;
 // The work of moving a claim without building its dead letter.
 constexpr std::uint64_t kClaimUnits = 50;
 
-// A confirm from a queue that loses its messages in a restart is not worth waiting for. A due message has no other
-// chance, though, so every target must accept it.
+// Dead letters are retried only for durable targets. Due messages are retried for every target.
 bool keeps_claim(const Source& source, bool needs_confirm, const QueueDefinition& target) {
   return source.is_delayed || (needs_confirm && target.survives_restart());
 }

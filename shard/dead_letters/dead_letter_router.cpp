@@ -41,7 +41,7 @@ bool is_undefined(const broker::Catalog& catalog, VhostId vhost, const broker::D
 
 // Whether a client has published or rejected the message since it last died. Then only the queue in which it dies now
 // can close a cycle, and its history need not be decoded.
-bool has_met_client(const broker::Message& message) {
+bool was_last_handled_by_client(const broker::Message& message) {
   if (message.traits().recent_deaths == 0) return true;
   amqp::PropertiesView properties;
   amqp::scan_properties(message.properties(), properties);
@@ -53,7 +53,7 @@ void remove_cycles(RoutedLetter& routed, const broker::Message& message, const s
                    broker::DeathReason reason) {
   std::set<std::string> visited;
   if (reason != broker::DeathReason::rejected)
-    visited = has_met_client(message) ? std::set{source} : broker::cycle_queues(*routed.letter);
+    visited = was_last_handled_by_client(message) ? std::set{source} : broker::cycle_queues(*routed.letter);
   const bool is_overlong = broker::has_overlong_history(*routed.letter);
   routed.cycles = std::erase_if(routed.targets, [&](const QueueDefinition* target) {
     return is_overlong || (!target->is_delayed() && visited.contains(target->name));

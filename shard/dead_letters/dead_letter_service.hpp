@@ -52,7 +52,7 @@ class DeadLetterService {
   // Takes over the dead messages that a deleted queue has in memory. Returns how many of
   // its dead messages are not lost.
   std::size_t adopt(const LocalQueue& queue);
-  // Requires: called when a queue leaves the shard, whose next owner then sends its dead letters again.
+  // Must be called when a queue leaves the shard. The queue's next owner republishes its unconfirmed dead letters.
   void on_queue_left(QueueId queue);
 
   // ---- inputs from the targets ----

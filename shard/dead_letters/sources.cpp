@@ -69,7 +69,7 @@ void Sources::count(Source& source) {
 
 // ---- orphans ----
 
-// Orphans that keep moving have no limit of their own. The memory alarm slows their publishers down, and soon ends.
+// Only stuck orphans are limited. The others drain quickly, and the memory alarm bounds them meanwhile.
 void Sources::trim_orphans(Source& source, Instant now) {
   broker::DeadBodies& bodies = source.dead->bodies();
   const bool is_stuck = source.is_slow || (source.dead->has_parked() && now - source.progressed_at >= kStuckAfter_ms);

@@ -1,4 +1,4 @@
-// Routes the waiting dead messages, in turns of vhosts and their queues. Private to this directory.
+// Routes the waiting dead messages, round-robin across vhosts and their queues. Private to this directory.
 #pragma once
 
 #include <map>

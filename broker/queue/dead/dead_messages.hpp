@@ -65,8 +65,8 @@ class DeadMessages {
 
   // Adds a waiting message. If `queued.message` is null, the message is in a stored chunk.
   void add(const DeadMessage& dead, Level level, QueuedMessage queued, std::size_t body_bytes);
-  // Lets the service take the messages that were added since the last call: at once, or through an event that waits for
-  // the mirrors. Requires: called at the end of each batch.
+  // Makes this batch's dead messages available to the service: immediately, or once the mirrors have acknowledged
+  // the batch. Must be called at the end of each batch.
   void end_batch(QueueRef queue, QueueEffects& effects);
   // Drops the body of a message that the queue removes although it is not finished.
   void purge(Position position);
