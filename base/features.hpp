@@ -106,6 +106,10 @@ inline constexpr Feature kEncryptedPeers = {"encrypted_peers", 4,
 inline constexpr Feature kPolicyAuthors = {
     "policy_authors", 4, "a policymaker's federation policy reads other vhosts only with that user's permissions"};
 
+// Without it, queues cannot be updated, paused or limited to a rate, and only quorum queues count deliveries.
+inline constexpr Feature kQueueControls = {
+    "queue_controls", 4, "update_queue, pause_queue, x-delivery-rate, and delivery limits on classic queues"};
+
 // The command list_feature_flags shows these. The rows without a name in the code are always in use, because every peer
 // has them (kOldestPeerLevel).
 inline constexpr Feature kFeatures[] = {
@@ -138,6 +142,7 @@ inline constexpr Feature kFeatures[] = {
     kKeyDeadlines,
     kEncryptedPeers,
     kPolicyAuthors,
+    kQueueControls,
 };
 
 // Tells an operator why a node whose level is below the committed one cannot be a member, and what to do. `node`: a

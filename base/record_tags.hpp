@@ -76,6 +76,8 @@ enum class CommandTag : std::uint8_t {
   end_login = 55,
   veto_deletion = 56,
   set_retained = 57,
+  update_queue = 58,
+  set_paused = 59,
 };
 
 // Types of Raft state in the catalog's table: the first byte of a key. Above all definition tags.

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,6 +20,12 @@ class File {
   // Writes all bytes or returns an error; after an error an unknown part of the range has the new bytes. Not durable
   // before sync().
   virtual IoResult write(std::uint64_t offset, std::string_view bytes) = 0;
+  // Writes the pieces one after another, as write() does.
+  virtual IoResult write_pieces(std::uint64_t offset, std::span<const std::string_view> pieces) {
+    std::string joined;
+    for (const std::string_view piece : pieces) joined.append(piece);
+    return write(offset, joined);
+  }
   // Makes everything durable that was written before the call.
   virtual IoResult sync() = 0;
   // Starts writing these bytes to the disk, so that the next sync() takes less time. Guarantees nothing and reports no
@@ -30,6 +37,12 @@ class File {
   // Reads up to `bytes` bytes; fewer only at the end of the file.
   virtual Result<std::uint64_t, IoError> read(std::uint64_t offset, char* to, std::uint64_t bytes) = 0;
   virtual std::uint64_t size() const = 0;
+  // Takes disk space for these bytes in advance, which makes writing them cheaper. The file grows to include them, and
+  // its new bytes are zeros. Guarantees nothing and reports no errors.
+  virtual void preallocate(std::uint64_t offset, std::uint64_t bytes) {
+    (void)offset;
+    (void)bytes;
+  }
   // Returns the space of these bytes to the disk, if the file system can. The file keeps its size; the bytes are lost.
   virtual void deallocate(std::uint64_t offset, std::uint64_t bytes) {
     (void)offset;

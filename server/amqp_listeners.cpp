@@ -117,6 +117,10 @@ void AmqpListeners::on_listening(const AmqpListener& listener) const {
   else
     fmt::print("{}\n", line);
   std::fflush(stdout);
+  // Test containers wait for this line, whose words are RabbitMQ's.
+  const std::string& address = listener.settings().address;
+  log(fmt::format("started {} listener on {}:{}", listener.settings().tls ? "TLS (SSL)" : "TCP",
+                  is_ipv4(listener.settings()) ? address : '[' + address + ']', listener.port()));
   if (std::ranges::all_of(listeners_, [](const auto& one) { return one->is_listening(); }))
     notify_service_manager("READY=1");
 }

@@ -392,8 +392,14 @@ void Server::set_serving(bool on) {
       amqp_listeners_->close();
   }
   if (on && identity_.kind == broker::NodeKind::witness) notify_service_manager("READY=1");
-  // Tools wait for this line, whose words are RabbitMQ's.
-  if (on) log("Server startup complete; 0 plugins started.");
+  if (on) log_startup();
+}
+
+// Tools wait for these lines, whose words are RabbitMQ's.
+void Server::log_startup() const {
+  log("Starting broker... completed with 0 plugins.");
+  log("Server startup complete; 0 plugins started.");
+  log(fmt::format("Time to start RabbitMQ: {} ms", read_instant() - started_ms_));
 }
 
 // Clients expect the definitions of the files from their first connection on.

@@ -73,6 +73,8 @@ class Server {
   void open_admin_interfaces(std::unique_ptr<StartupSocket> startup);
   // Clients may connect once the node has the catalog.
   void set_serving(bool on);
+  // Logs the lines for which tools such as Testcontainers wait.
+  void log_startup() const;
   void import_files();
 
   // the sites beside AMQP: server_sites.cpp

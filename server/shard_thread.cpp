@@ -7,6 +7,7 @@
 
 #include <boost/asio/post.hpp>
 #include <limits>
+#include <optional>
 #include <utility>
 #include <variant>
 
@@ -46,6 +47,13 @@ constexpr int kShardShift = 48;
 // Random, so that a late message to a session of a former process reaches no session of this one.
 std::uint64_t random_first_session() {
   return manage::random_value<std::uint64_t>() & ((std::uint64_t{1} << (kShardShift - 1)) - 1);
+}
+
+// Returns the client that sent the input, as Bystanders identifies it.
+std::optional<SessionId> client_of(const shard::ShardInput& input) {
+  if (const auto* bytes = std::get_if<shard::ClientBytes>(&input)) return bytes->session;
+  if (std::holds_alternative<shard::BatchReceived>(input)) return SessionId();
+  return std::nullopt;
 }
 
 }  // namespace
@@ -161,7 +169,9 @@ void ShardThread::run_input(shard::ShardInput input) noexcept {
   const Now now = read_clocks();
   stalls_.on_progress(index_, now.instant_ms);
   shard_.set_large_body_bytes(shared_bytes_in_memory());
+  const std::optional<SessionId> client = client_of(input);
   step(std::move(input), now);
+  if (client) note_bystanders(*client, now.instant_ms);
   const auto stepped = std::chrono::steady_clock::now();
   apply_effects(effects_);
   last_work = {stepped - begin, std::chrono::steady_clock::now() - stepped};
@@ -179,6 +189,13 @@ void ShardThread::run_input(shard::ShardInput input) noexcept {
 void ShardThread::step(shard::ShardInput&& input, const Now& now) {
   const WorkAudit audit(input);
   shard_.step(std::move(input), now, effects_);
+}
+
+void ShardThread::note_bystanders(SessionId client, Instant now_ms) {
+  if (effects_.wal_needs_sync)
+    disk_.bystanders().on_waiting(client);
+  else if (!effects_.writes.empty() || !effects_.shard_batches.empty())
+    disk_.bystanders().on_answered(client, now_ms);
 }
 
 // A check takes longer the more messages there are, so the pause after it grows with its duration.

@@ -71,6 +71,8 @@ class ShardThread final : public SessionThread {
   void apply_effects(shard::ShardEffects& effects);
   void ask_backend(broker::session::SessionRequest asked);
   void step(shard::ShardInput&& input, const Now& now);
+  // Call after the step for input from this client.
+  void note_bystanders(SessionId client, Instant now_ms);
   void run_pending_inputs();
   void check_invariants();
   void sync_soon();

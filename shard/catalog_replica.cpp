@@ -46,6 +46,12 @@ std::set<QueueId> affected_partitioned_queues(const broker::Catalog& catalog, co
   return queues;
 }
 
+// Requires: the reaction to the change is Reaction::policies.
+VhostId vhost_of_policy(const broker::ChangeVariant& change) {
+  const auto* set = std::get_if<broker::PolicySet>(&change);
+  return set != nullptr ? set->vhost : std::get<broker::PolicyCleared>(change).vhost;
+}
+
 }  // namespace
 
 bool CatalogReplica::is_registered() const {
@@ -172,7 +178,8 @@ enum class Reaction : std::uint8_t {
 template <class Change>
 constexpr Reaction reaction_to() {
   using namespace broker;
-  if constexpr (kIsOneOf<Change, QueueCreated, QueueDeleted, OwnerChanged, MirrorsChanged, PartitionsChanged>) {
+  if constexpr (kIsOneOf<Change, QueueCreated, QueueDeleted, OwnerChanged, MirrorsChanged, PartitionsChanged,
+                         QueueUpdated>) {
     return Reaction::queues;
   } else if constexpr (kIsOneOf<Change, VhostDeleted, UserDeleted, PermissionSet, PermissionCleared>) {
     return Reaction::sessions;
@@ -213,6 +220,8 @@ void CatalogReplica::react_to_queue(const broker::Change& change, ChangeOwners& 
     moves.changes.push_back(*moved);
   } else if (const auto* mirrors = std::get_if<broker::MirrorsChanged>(&change)) {
     reconcile(mirrors->queue);
+  } else if (const auto* updated = std::get_if<broker::QueueUpdated>(&change)) {
+    reconcile(updated->queue);
   }
 }
 
@@ -220,7 +229,7 @@ void CatalogReplica::react(const broker::CatalogChanges& applied, bool is_forced
   const auto reconcile = [&](QueueId queue) {
     if (queues_run_) actions.push_back(ReconcileQueue{queue});
   };
-  bool policies_changed = false;
+  ApplyPolicies policies;
   ChangeOwners moves;
   for (const broker::Change& change : applied.changes) {
     const broker::ChangeVariant& any = change;
@@ -228,7 +237,7 @@ void CatalogReplica::react(const broker::CatalogChanges& applied, bool is_forced
       case Reaction::none: break;
       case Reaction::queues: react_to_queue(change, moves, actions); break;
       case Reaction::sessions: actions.push_back(review_after(change)); break;
-      case Reaction::policies: policies_changed = true; break;
+      case Reaction::policies: policies.vhosts.push_back(vhost_of_policy(change)); break;
       case Reaction::nodes:
         if (const auto* down = std::get_if<broker::NodeWentDown>(&change))
           react_to_loss(down->node, is_forced, actions);
@@ -238,7 +247,7 @@ void CatalogReplica::react(const broker::CatalogChanges& applied, bool is_forced
     }
   }
   if (!moves.changes.empty()) actions.push_back(std::move(moves));
-  if (policies_changed) actions.push_back(ApplyPolicies{});
+  if (!policies.vhosts.empty()) actions.push_back(std::move(policies));
   const std::set<QueueId> partitioned = affected_partitioned_queues(catalog_, applied);
   for (const QueueId first : partitioned)
     if (const broker::QueueDefinition* queue = catalog_.queue(first))

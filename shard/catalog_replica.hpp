@@ -49,6 +49,7 @@ struct KeepQueues {
 };
 struct ApplyPolicies {
   bool to_all = false;  // even to queues with an unchanged policy, as a ram node's manifest may lack arguments
+  std::vector<VhostId> vhosts = {};  // whose policies have changed, unless `to_all`
 };
 // Transfers the queues that this node owns to other nodes, because this node is draining or refuses clients.
 struct TransferQueues {};

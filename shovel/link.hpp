@@ -11,6 +11,7 @@
 #include "base/rng.hpp"
 #include "base/vhost_shares.hpp"
 #include "broker/catalog/catalog.hpp"
+#include "broker/catalog/cluster_name.hpp"
 #include "shovel/effects.hpp"
 #include "shovel/relay.hpp"
 #include "shovel/status.hpp"
@@ -21,8 +22,8 @@ namespace warren::shovel {
 struct Environment {
   const broker::Catalog& catalog;
   std::string node_name;
-  std::string default_cluster_name;
-  std::uint64_t cluster_id = 0;  // the same on all nodes of this cluster, and in no other one
+  std::string default_cluster_name;  // the node's setting, which may be empty
+  std::uint64_t cluster_id = 0;      // the same on all nodes of this cluster, and in no other one
   Rng rng;
   std::uint64_t max_message_size = limits::kBodyBytesMaxDefault;  // of bodies from other brokers
   std::size_t binding_bytes_max = SIZE_MAX;                       // beyond it, links of the vhosts with the most fail
@@ -31,9 +32,7 @@ struct Environment {
   std::size_t held_bytes_max = 0;  // a link that holds more does not read its source
   Effects effects = {};
 
-  std::string_view cluster_name() const {
-    return catalog.cluster_name().empty() ? default_cluster_name : catalog.cluster_name();
-  }
+  std::string_view cluster_name() const { return broker::cluster_name_of(catalog, default_cluster_name); }
 };
 
 // The classes in links/ decide what is declared and consumed. step() must follow every other call.

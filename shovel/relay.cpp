@@ -11,6 +11,8 @@ namespace warren::shovel {
 namespace {
 
 constexpr Instant kLongestPause_ms = 1000;
+// An exchange may route to several queues. Those that accept a nacked message get another copy with each retry.
+constexpr Instant kLongestPauseWithCopies_ms = 60'000;
 
 std::size_t held_bytes(const Delivered& one) {
   return sizeof one + one.message->footprint_bytes() + one.new_properties.size();
@@ -41,7 +43,7 @@ void Relay::ack(std::uint64_t tag) {
 void Relay::reset_source() {
   for (Ring<Held>* messages : {&unsent_, &nacked_, &parked_}) messages->clear();
   bytes_ = last_tag_ = acked_tag_ = 0;
-  is_paused_ = false;
+  is_paused_ = is_ack_due_ = false;
   retry_at_ = kNever;
   refusal_ = {};
 }
@@ -190,7 +192,8 @@ void Relay::retry() {
   if (empty()) refusal_ = {};
   if (!std::exchange(is_paused_, false)) return;
   window_ = 1;
-  pause_ms_ = std::min(2 * pause_ms_, kLongestPause_ms);
+  const bool may_copy = refusal_.is_nack && has_next() && !method_for(unsent_.front()).exchange.empty();
+  pause_ms_ = std::min(2 * pause_ms_, may_copy ? kLongestPauseWithCopies_ms : kLongestPause_ms);
 }
 
 }  // namespace warren::shovel

@@ -187,7 +187,7 @@ void Supervisor::end_pass() {
   if (conditions_.is_serving && std::ranges::any_of(entries_, waits)) commit_cluster_name();
 }
 
-// Each node has its own default, but the queue at the upstream must keep its name when another node takes over.
+// The default name changes when the oldest node is removed, but the queue at the upstream must keep its name.
 bool Supervisor::lacks_cluster_name(const Plan& plan) const {
   return plan.key.kind == LinkKind::exchange && environment_.catalog.cluster_name().empty();
 }
@@ -198,7 +198,7 @@ void Supervisor::commit_cluster_name() {
   environment_.catalog.for_each_node(
       [&](const broker::NodeDefinition& node) { is_first &= node.id >= self_ || !broker::takes_new_queues(node); });
   if (!is_first) return;
-  environment_.effects.emplace_back(broker::Command(broker::SetClusterName{environment_.default_cluster_name}));
+  environment_.effects.emplace_back(broker::Command(broker::SetClusterName{std::string(environment_.cluster_name())}));
   needs_pass_ = true;
   next_pass_at_ += kRepeat_ms;
 }

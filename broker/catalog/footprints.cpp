@@ -45,7 +45,8 @@ std::size_t footprint_bytes(const ExchangeDefinition& exchange) {
 }
 
 std::size_t footprint_bytes(const QueueDefinition& queue) {
-  return kQueueBytes + queue.name.size() + footprint_bytes(queue.arguments) + priority_levels(queue) * kLevelBytes;
+  return kQueueBytes + queue.name.size() + footprint_bytes(queue.arguments) +
+         footprint_bytes(queue.controls->former_arguments) + priority_levels(queue) * kLevelBytes;
 }
 
 std::size_t footprint_bytes(const PolicyDefinition& policy) {

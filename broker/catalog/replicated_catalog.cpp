@@ -8,6 +8,7 @@
 #include "broker/catalog/assignment/move_commands.hpp"
 #include "broker/catalog/assignment/partition_commands.hpp"
 #include "broker/catalog/checks.hpp"
+#include "broker/catalog/control_commands.hpp"
 #include "broker/catalog/nodes.hpp"
 #include "broker/catalog/policies/policy_commands.hpp"
 #include "broker/catalog/topology_commands.hpp"
@@ -73,6 +74,9 @@ Result<CatalogChanges, ClientError> ReplicatedCatalog::apply(const Command& comm
           return applied;
         } else if constexpr (requires(MoveCommands commands) { commands.execute(known); }) {
           if (CheckError error = MoveCommands(*this, applied.changes).execute(known)) return *std::move(error);
+          return applied;
+        } else if constexpr (requires(ControlCommands commands) { commands.execute(known); }) {
+          if (CheckError error = ControlCommands(*this, applied.changes).execute(known)) return *std::move(error);
           return applied;
         } else {
           return execute(known);

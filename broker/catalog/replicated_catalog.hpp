@@ -242,6 +242,7 @@ class ReplicatedCatalog {
   class PartitionCommands;  // assignment/partition_commands.hpp
   class MemberCommands;     // assignment/member_commands.hpp
   class MoveCommands;       // assignment/move_commands.hpp
+  class ControlCommands;    // broker/catalog/control_commands.hpp
   class DelayedCommands;    // broker/catalog/delayed_commands.hpp
   class NodeCommands;       // nodes.hpp
   class TopologyCommands;   // topology_commands.hpp

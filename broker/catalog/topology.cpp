@@ -1,6 +1,7 @@
 #include "broker/catalog/topology.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/hash.hpp"
@@ -138,6 +139,17 @@ std::size_t Topology::queue_count(NodeId owner) const {
 
 std::vector<QueueRecord*> Topology::oldest_queues(std::size_t count, const QueueFilter& matches) const {
   return choose(queues_, matches, queue_id, count);
+}
+
+std::vector<QueueRecord*> Topology::oldest_queues(VhostId vhost, QueueId from, std::size_t count) const {
+  const Names* names = names_of(vhost);
+  if (names == nullptr) return {};
+  const auto matches = [from](const QueueRecord& queue) { return queue_id(queue) >= from; };
+  std::vector<QueueRecord*> oldest;
+  std::ranges::merge(choose(names->queues, matches, queue_id, count), choose(names->hidden, matches, queue_id, count),
+                     std::back_inserter(oldest), [](auto* a, auto* b) { return queue_id(*a) < queue_id(*b); });
+  oldest.resize(std::min(oldest.size(), count));
+  return oldest;
 }
 
 // ---- exchanges ----
@@ -310,10 +322,11 @@ void Topology::insert(QueueDefinition definition, PolicyList::Match policy) {
   queues_.insert(hash, std::move(queue));
 }
 
-void Topology::set_arguments(QueueRecord& queue, amqp::Table arguments) {
+void Topology::set_arguments(QueueRecord& queue, amqp::Table arguments, const Sparse<QueueControls>& controls) {
   std::size_t& counted = names_of(queue.definition.vhost)->footprint_bytes;
   counted -= broker::footprint_bytes(queue.definition);
   queue.definition.arguments = std::move(arguments);
+  queue.definition.controls = controls;
   counted += broker::footprint_bytes(queue.definition);
 }
 

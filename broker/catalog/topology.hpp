@@ -79,6 +79,8 @@ class Topology {
   }
   // Returns the `count` matching queues with the lowest identities, in that order.
   std::vector<QueueRecord*> oldest_queues(std::size_t count, const QueueFilter& matches) const;
+  // The same for the queues of a vhost, hidden ones included, whose identity is at least `from`.
+  std::vector<QueueRecord*> oldest_queues(VhostId vhost, QueueId from, std::size_t count) const;
   // Returns whether one command may not delete all matching queues with their bindings.
   bool exceeds_command(const QueueFilter& matches) const;
 
@@ -91,7 +93,7 @@ class Topology {
 
   // The queue has become partition 0.
   void mark_partitioned(QueueId queue) { partitioned_.insert(queue); }
-  void set_arguments(QueueRecord& queue, amqp::Table arguments);
+  void set_arguments(QueueRecord& queue, amqp::Table arguments, const Sparse<QueueControls>& controls);
   // Returns the former owner.
   NodeId set_owner(QueueRecord& queue, NodeId owner);
 

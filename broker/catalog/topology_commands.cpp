@@ -141,6 +141,9 @@ CheckError ReplicatedCatalog::TopologyCommands::execute(const DeclareQueue& comm
   if (vhost->policies.sets_mirrors() || vhost->policies.sets_partitions())
     catalog_.update_policy(definition.vhost, policy, PolicyList::target_of(definition));
   Assigner(catalog_, changes_).assign_new(definition, policy.policy.get());
+  // The loser of a split brain declares its queues again.
+  if (command.queue.group->is_converted && catalog_.feature_level() >= kWholeReplicas.level)
+    definition.group.edit().is_converted = true;
   topology_.insert(std::move(definition), std::move(policy));
   changes_.push_back(QueueCreated{catalog_.counters_.queue});
   if (!command.queue.arguments.empty() || command.queue.partitioning->count != 0 || vhost->policies.sets_partitions())

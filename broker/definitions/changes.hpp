@@ -179,6 +179,11 @@ struct PartitionsChanged {
   QueueId queue;
 };
 
+// The arguments or the controls of a queue or partition changed.
+struct QueueUpdated {
+  QueueId queue;
+};
+
 using ChangeVariant =
     std::variant<QueueCreated, QueueDeleted, ExchangeCreated, ExchangeDeleted, BindingCreated, BindingDeleted,
                  VhostCreated, VhostDeleted, UserChanged, UserDeleted, PermissionSet, PermissionCleared, NodeAdded,
@@ -186,7 +191,7 @@ using ChangeVariant =
                  TopicPermissionCleared, VhostLimitsChanged, PolicySet, PolicyCleared, OwnerChanged, MirrorsChanged,
                  VhostMetadataChanged, UserLimitsChanged, ParameterSet, ParameterCleared, ReassignmentChanged,
                  NodeLeaving, PartitionsChanged, NodeHealthChanged, NodeDecommissioning, RebalanceChanged,
-                 ConditionalDeletionRecorded>;
+                 ConditionalDeletionRecorded, QueueUpdated>;
 using Change = OutOfLine<ChangeVariant>;
 
 // Changes in the order in which they happened. A command without effect has no changes.

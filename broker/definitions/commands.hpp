@@ -410,6 +410,18 @@ struct ConvertQueue {
   QueueType type = QueueType::classic;
 };
 
+// Changes arguments of a queue and of all its partitions. For the conditions see updated_queue().
+struct UpdateQueue {
+  QueueId queue;
+  amqp::Table changes;  // the new values; a Void value removes the argument
+};
+
+// Pauses or resumes the deliveries of a queue and of all its partitions. A paused queue keeps the time of its pause.
+struct SetPaused {
+  QueueId queue;
+  std::uint64_t since_s = 0;  // seconds since 1970; zero: resumes the queue
+};
+
 using CommandVariant =
     std::variant<AddVhost, DeleteVhost, PutUser, DeleteUser, SetPermission, DeclareExchange, DeleteExchange,
                  DeclareQueue, DeleteQueue, DeleteExclusiveQueues, Bind, Unbind, ClearPermission, SetUserTags,
@@ -418,7 +430,7 @@ using CommandVariant =
                  SetVhostMetadata, SetUserLimits, SetParameter, ClearParameter, ReassignMirrors, SetPartitions,
                  MoveSlots, EndHandOver, MoveQueue, SetMember, ConvertQueue, SetProgress, DeleteOwnedQueue,
                  ChangeMembers, SetNodeHealth, StartRebalance, EndRebalance, SetDecommissioning, EndLogin, VetoDeletion,
-                 SetRetained>;
+                 SetRetained, UpdateQueue, SetPaused>;
 using Command = OutOfLine<CommandVariant>;
 
 }  // namespace warren::broker

@@ -290,6 +290,14 @@ struct RetainedCopies {
   bool has(NodeId node) const { return contains(former_mirrors, node) || is_protected(node); }
 };
 
+// What operators have done to a queue since its declaration. All partitions of a queue have the same values.
+struct QueueControls {
+  std::uint64_t paused_at_s = 0;  // seconds since 1970; zero: the queue is not paused
+  // The values that UpdateQueue has replaced, which clients may still declare (broker/queue/former_arguments.hpp).
+  amqp::Table former_arguments = {};
+  friend bool operator==(const QueueControls&, const QueueControls&) = default;
+};
+
 struct QueueDefinition {
   QueueRef ref;
   VhostId vhost;
@@ -319,11 +327,15 @@ struct QueueDefinition {
   Sparse<Partitioning> partitioning = {};
   Sparse<MemberGroup> group = {};
   Sparse<RetainedCopies> retained = {};
+  Sparse<QueueControls> controls = {};
 
   // Whether the owner and the mirrors are fixed nodes, of which a majority must have each message.
   bool has_members() const {
     return type == QueueType::quorum || type == QueueType::stream || type == QueueType::delayed;
   }
+  bool is_paused() const { return controls->paused_at_s != 0; }
+  // Whether the queue is paused, or its arguments were ever updated.
+  bool has_controls() const { return is_paused() || !controls->former_arguments.empty(); }
   bool is_partition() const { return static_cast<bool>(partitioning->first); }
   // Whether it holds the messages of the delayed exchange with the same name.
   bool is_delayed() const { return type == QueueType::delayed; }

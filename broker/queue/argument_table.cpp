@@ -6,6 +6,7 @@
 #include "base/limits.hpp"
 #include "broker/definitions/deduplication_names.hpp"
 #include "broker/definitions/slot_map.hpp"
+#include "broker/queue/control_arguments.hpp"
 #include "broker/queue/queue_types.hpp"
 
 namespace warren::broker {
@@ -16,8 +17,6 @@ using amqp::Value;
 
 constexpr std::int64_t kPriorityMax = 255;
 constexpr std::string_view kStrategyArgument = "x-dead-letter-strategy";
-constexpr std::string_view kDeliveryLimitArgument = "x-delivery-limit";
-constexpr std::string_view kRetryMinArgument = "x-delayed-retry-min";
 
 // ---- error details, printed like RabbitMQ's Erlang terms ----
 
@@ -129,13 +128,11 @@ ArgumentError check_retry_type(const Value& value, const Table& all) {
   if (ArgumentError error = check_text(value, all)) return error;
   if (*value.text() == "disabled") return {};
   if (!is_one_of(*value.text(), {"all", "failed", "returned"})) return "invalid_delayed_retry_type";
-  if (all.find(kPartitionsArgument) != nullptr)
-    return quote_name("delayed retries would break the per-key order of a partitioned queue");
   return all.find(kRetryMinArgument) == nullptr ? ArgumentError(quote_name("x-delayed-retry-min is missing"))
                                                 : ArgumentError();
 }
 
-// See deduplication_arguments.hpp.
+// See deduplication_arguments.hpp and control_arguments.hpp.
 ArgumentError checked_before_proposal(const Value&, const Table&) { return {}; }
 
 // ---- effects; they require that the check has passed ----
@@ -187,19 +184,19 @@ void set_single_active(const Value& value, QueueSettings& settings) {
 }
 
 void set_delivery_limit(const Value& value, QueueSettings& settings) {
-  settings.quorum->delivery_limit = *amqp::as_integer(value);
+  settings.delivery_limit = *amqp::as_integer(value);
 }
 
 void set_retry_type(const Value& value, QueueSettings& settings) {
-  settings.quorum->retry.after_failure = is_one_of(*value.text(), {"all", "failed"});
-  settings.quorum->retry.after_return = is_one_of(*value.text(), {"all", "returned"});
+  settings.retry.after_failure = is_one_of(*value.text(), {"all", "failed"});
+  settings.retry.after_return = is_one_of(*value.text(), {"all", "returned"});
 }
 
-void set_retry_min(const Value& value, QueueSettings& settings) {
-  settings.quorum->retry.min_ms = *amqp::as_integer(value);
-}
-void set_retry_max(const Value& value, QueueSettings& settings) {
-  settings.quorum->retry.max_ms = *amqp::as_integer(value);
+void set_retry_min(const Value& value, QueueSettings& settings) { settings.retry.min_ms = *amqp::as_integer(value); }
+void set_retry_max(const Value& value, QueueSettings& settings) { settings.retry.max_ms = *amqp::as_integer(value); }
+
+void set_delivery_rate(const Value& value, QueueSettings& settings) {
+  settings.delivery_rate = delivery_rate_in(value);
 }
 
 // ---- tables ----
@@ -298,7 +295,7 @@ constexpr ArgumentSpec kRows[] = {
      .check = check_delivery_limit,
      .apply = set_delivery_limit,
      .help = {"integer", "A message that is requeued more than this many times is dead-lettered or dropped."},
-     .accepted_by = kQuorum},
+     .accepted_by = kClassic | kQuorum},
     {.name = kMasterLocatorArgument,
      .check = check_master_locator,
      .apply = no_effect,
@@ -309,24 +306,31 @@ constexpr ArgumentSpec kRows[] = {
      .apply = no_effect,
      .help = {"client-local balanced", "Chooses the node that owns a new queue."},
      .accepted_by = kClassic | kQuorum | kStream},
-    {.name = "x-delayed-retry-type",
+    {.name = kRetryTypeArgument,
      .check = check_retry_type,
      .apply = set_retry_type,
      .help = {"all failed returned disabled", "Which requeued messages are delayed before they are redelivered."},
-     .accepted_by = kQuorum,
+     .accepted_by = kClassic | kQuorum,
      .ignored_by = kStream},
     {.name = kRetryMinArgument,
      .check = check_ttl,
      .apply = set_retry_min,
      .help = {"integer", "The first retry delay, in milliseconds. It is multiplied by the message's delivery count."},
-     .accepted_by = kQuorum,
-     .ignored_by = kClassic | kStream},
-    {.name = "x-delayed-retry-max",
+     .accepted_by = kClassic | kQuorum,
+     .ignored_by = kStream},
+    {.name = kRetryMaxArgument,
      .check = check_ttl,
      .apply = set_retry_max,
      .help = {"integer", "The maximum retry delay, in milliseconds."},
-     .accepted_by = kQuorum,
-     .ignored_by = kClassic | kStream},
+     .accepted_by = kClassic | kQuorum,
+     .ignored_by = kStream},
+    {.name = kDeliveryRateArgument,
+     .check = checked_before_proposal,
+     .apply = set_delivery_rate,
+     .help = {"number",
+              "The maximum number of deliveries per second, to all consumers together. It may be a fraction."},
+     .accepted_by = kClassic | kQuorum,
+     .ignored_by = kStream},
     {.name = kPartitionsArgument,
      .check = check_partitions,
      .apply = applied_by_catalog,
@@ -422,17 +426,6 @@ void add_dead_letter(const Table& policy, const Table& arguments, QueueSettings&
     settings.dead_letters_at_most_once = *strategy == "at-most-once";
 }
 
-// Each key applies unless the queue has the corresponding argument.
-void add_retry_keys(const Table& policy, const Table& arguments, QueueSettings& settings) {
-  const auto find = [&](std::string_view key) {
-    const Value* value = policy.find(key);
-    return value != nullptr && arguments.find("x-" + std::string(key)) == nullptr ? value : nullptr;
-  };
-  if (const Value* type = find(kRetryTypeKey); type != nullptr && type->text()) set_retry_type(*type, settings);
-  if (const Value* min = find(kRetryMinKey); min != nullptr && amqp::as_integer(*min)) set_retry_min(*min, settings);
-  if (const Value* max = find(kRetryMaxKey); max != nullptr && amqp::as_integer(*max)) set_retry_max(*max, settings);
-}
-
 }  // namespace
 
 std::vector<ArgumentSpec> accepted_arguments(QueueType type) {
@@ -479,7 +472,7 @@ void add_policy(const Table& policy, const Table& arguments, QueueSettings& sett
 }
 
 void add_quorum_rules(const Table& policy, const Table& arguments, QueueSettings& settings) {
-  std::int64_t& limit = settings.quorum->delivery_limit;
+  std::int64_t& limit = settings.delivery_limit;
   if (const Value* value = policy.find("delivery-limit")) {
     const std::int64_t other = amqp::as_integer(*value).value_or(-1);
     limit = limit < 0 || other < 0 ? std::max(limit, other) : std::min(limit, other);
@@ -488,7 +481,16 @@ void add_quorum_rules(const Table& policy, const Table& arguments, QueueSettings
     limit = amqp::as_integer(*by_default).value_or(-1);
   }
   if (const std::string* overflow = text(policy, kOverflow)) read_overflow(*overflow, settings);
-  add_retry_keys(policy, arguments, settings);
+}
+
+void add_retry_keys(const Table& policy, const Table& arguments, QueueSettings& settings) {
+  const auto find = [&](std::string_view key) {
+    const Value* value = policy.find(key);
+    return value != nullptr && arguments.find("x-" + std::string(key)) == nullptr ? value : nullptr;
+  };
+  if (const Value* type = find(kRetryTypeKey); type != nullptr && type->text()) set_retry_type(*type, settings);
+  if (const Value* min = find(kRetryMinKey); min != nullptr && amqp::as_integer(*min)) set_retry_min(*min, settings);
+  if (const Value* max = find(kRetryMaxKey); max != nullptr && amqp::as_integer(*max)) set_retry_max(*max, settings);
 }
 
 void add_dead_letter_rule(const Table* policy, const Table& arguments, QueueSettings& settings) {

@@ -23,7 +23,7 @@ constexpr QueueTypeSet set_of(QueueType type) { return static_cast<QueueTypeSet>
 // The management UI shows this help beside the field for an argument, and for the policy key of the same name without
 // "x-".
 struct ArgumentHelp {
-  std::string_view value;  // "integer", "text" or "boolean", or the allowed values separated by spaces
+  std::string_view value;  // "integer", "number", "text" or "boolean", or the allowed values separated by spaces
   std::string_view meaning;
 };
 inline constexpr std::string_view kNotNeeded = "Accepted for compatibility with RabbitMQ; has no effect.";
@@ -52,8 +52,7 @@ inline constexpr std::string_view kDefaultDeliveryLimitArgument = "x-default-del
 inline constexpr std::string_view kQuorumPriorityArgument = "x-quorum-max-priority";
 
 // Returns the specs of the arguments that a queue type accepts, in the order in which RabbitMQ checks and compares
-// them. Streams define further specs of their own. For quorum queues, `apply` requires that QueueSettings::quorum is
-// set. Requires: clients can declare the type.
+// them. Streams define further specs of their own. Requires: clients can declare the type.
 std::vector<ArgumentSpec> accepted_arguments(QueueType type);
 // Returns the arguments that a queue type refuses because they belong to other types. Requires: clients can declare the
 // type.
@@ -77,10 +76,13 @@ ArgumentError check_bool(const amqp::Value& value);
 // wins; for other keys, the argument takes precedence. Ignores unknown keys and invalid values.
 void add_policy(const amqp::Table& policy, const amqp::Table& arguments, QueueSettings& settings);
 
-// Applies the policy settings that are specific to quorum queues: the delivery limit (or else the default limit),
-// the overflow behavior and the retry delay. Requires: add_policy() has run, or there is no policy and `policy` is
+// Applies the policy settings that are specific to quorum queues: the delivery limit (or else the default limit)
+// and the overflow behavior. Requires: add_policy() has run, or there is no policy and `policy` is
 // empty.
 void add_quorum_rules(const amqp::Table& policy, const amqp::Table& arguments, QueueSettings& settings);
+
+// Applies each of the policy's keys for the retry delay, unless the queue has the corresponding argument.
+void add_retry_keys(const amqp::Table& policy, const amqp::Table& arguments, QueueSettings& settings);
 
 // Decides whether the queue keeps a message whose dead letter reaches no queue. `policy`: null if there is none.
 // Requires: all other settings are complete.

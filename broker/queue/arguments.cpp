@@ -7,8 +7,10 @@
 
 #include "base/limits.hpp"
 #include "broker/queue/argument_table.hpp"
+#include "broker/queue/control_arguments.hpp"
 #include "broker/queue/deduplication_arguments.hpp"
 #include "broker/queue/delayed/delayed_queue.hpp"
+#include "broker/queue/former_arguments.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "broker/queue/storage/contents.hpp"
 #include "broker/queue/stream/stream_type.hpp"
@@ -69,6 +71,16 @@ std::optional<ClientError> compare_arguments(std::string_view name, const std::s
   return inequivalent(name, where, '\'' + amqp::print(*received) + '\'', '\'' + amqp::print(*current) + '\'');
 }
 
+// Like compare_arguments(), but also accepts a value that the queue had before it was updated.
+std::optional<ClientError> compare_with_queue(std::string_view name, const std::string& where,
+                                              const QueueDefinition& wanted, const QueueDefinition& existing) {
+  const Value* received = wanted.arguments.find(name);
+  const Value* current = existing.arguments.find(name);
+  if (is_same_argument(name, received, current)) return {};
+  if (is_former_argument(existing.controls->former_arguments, name, received)) return {};
+  return compare_arguments(name, where, received, current);
+}
+
 std::optional<ClientError> check_queue_type(const std::string& where, const Table& arguments, QueueType type) {
   if (const Value* name = arguments.find(kQueueTypeArgument))
     if (ArgumentError error = check_queue_type_name(*name))
@@ -96,8 +108,7 @@ std::optional<ClientError> compare_relaxed(const std::string& where, const Queue
   for (const std::string_view name :
        {"x-expires", "x-message-ttl", "x-dead-letter-exchange", "x-dead-letter-routing-key", "x-max-length",
         "x-max-length-bytes", "x-single-active-consumer"})
-    if (auto error = compare_arguments(name, where, wanted.arguments.find(name), existing.arguments.find(name)))
-      return error;
+    if (auto error = compare_with_queue(name, where, wanted, existing)) return error;
   return {};
 }
 
@@ -144,7 +155,7 @@ Result<QueueSettings, ClientError> check_arguments(std::string_view queue, std::
   if (std::optional<ClientError> error = check_queue_type(where, arguments, declared)) return std::move(*error);
   const QueueTypeInfo& type = queue_type_info(declared);
   QueueSettings settings;
-  if (declared == QueueType::quorum) settings.quorum.emplace();
+  settings.is_quorum = declared == QueueType::quorum;
   for (const ArgumentSpec& row : type.arguments) {
     const Value* value = arguments.find(row.name);
     if (value == nullptr) continue;
@@ -170,8 +181,15 @@ std::optional<ClientError> check_queue_definition(const QueueDefinition& wanted,
   return precondition_failed("invalid property '" + property + "' for " + resource(wanted.name, vhost));
 }
 
+std::optional<ClientError> check_delivery_rate(const QueueDefinition& wanted, std::string_view vhost) {
+  const std::optional<std::string> reason = delivery_rate_error(wanted);
+  if (!reason) return {};
+  return precondition_failed(invalid(kDeliveryRateArgument, resource(wanted.name, vhost)) + ": " + *reason);
+}
+
 std::optional<ClientError> check_new_queue(const QueueDefinition& wanted, std::string_view vhost) {
   if (std::optional<ClientError> error = check_queue_definition(wanted, vhost)) return error;
+  if (std::optional<ClientError> error = check_delivery_rate(wanted, vhost)) return error;
   const auto error = check_deduplication_of(wanted);
   if (!error) return {};
   return precondition_failed(invalid(error->name, resource(wanted.name, vhost)) + ": " + error->reason);
@@ -179,7 +197,8 @@ std::optional<ClientError> check_new_queue(const QueueDefinition& wanted, std::s
 
 QueueSettings settings_of(const QueueDefinition& definition, const Table* policy) {
   QueueSettings settings;
-  if (definition.type == QueueType::quorum) settings.quorum.emplace();
+  settings.is_quorum = definition.type == QueueType::quorum;
+  settings.is_paused = definition.is_paused();
   settings.auto_delete = definition.auto_delete;
   settings.has_members = definition.has_members();
   settings.durable = definition.durable && !definition.exclusive();
@@ -192,13 +211,16 @@ QueueSettings settings_of(const QueueDefinition& definition, const Table* policy
     add_stream_policy(*policy, settings);
   else if (policy != nullptr)
     add_policy(*policy, definition.arguments, settings);
-  if (settings.quorum) add_quorum_rules(policy == nullptr ? Table() : *policy, definition.arguments, settings);
+  if (settings.is_quorum) add_quorum_rules(policy == nullptr ? Table() : *policy, definition.arguments, settings);
+  // A retry delay holds up a whole partition, so only the queue's own arguments can ask for it.
+  if (settings.is_quorum && policy != nullptr && !definition.is_partition())
+    add_retry_keys(*policy, definition.arguments, settings);
   add_dead_letter_rule(policy, definition.arguments, settings);
   if (definition.type != QueueType::stream && !definition.is_partition())
     settings.deduplication = deduplication_of(definition, policy);
   // As in RabbitMQ. But neither a conversion nor a default may make a queue drop the messages that it has confirmed.
   const bool is_quorum_by_choice = !definition.group->is_converted && !definition.group->has_default_type;
-  if (settings.quorum && settings.overflow == Overflow::reject_publish_dlx && is_quorum_by_choice)
+  if (settings.is_quorum && settings.overflow == Overflow::reject_publish_dlx && is_quorum_by_choice)
     settings.overflow = Overflow::drop_head;
   // No positions are left: the queue rejects every publish, and consumers take the messages that it has.
   if (definition.ref.epoch > kLastEpochWithPositions) {
@@ -232,10 +254,8 @@ std::optional<ClientError> check_equivalence(const QueueDefinition& existing, co
   for (const ArgumentSpec& row : queue_type_info(existing.type).arguments) {
     if (row.may_be_omitted && wanted.arguments.find(row.name) == nullptr) continue;
     if (existing.group->is_converted && std::ranges::count(kTuningArguments, row.name) != 0) continue;
-    if (auto error = row.name == kQueueTypeArgument
-                         ? compare_types(where, wanted, existing)
-                         : compare_arguments(row.name, where, wanted.arguments.find(row.name),
-                                             existing.arguments.find(row.name)))
+    if (auto error = row.name == kQueueTypeArgument ? compare_types(where, wanted, existing)
+                                                    : compare_with_queue(row.name, where, wanted, existing))
       return error;
   }
   return {};

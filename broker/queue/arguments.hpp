@@ -22,6 +22,8 @@ Result<QueueSettings, ClientError> check_arguments(std::string_view queue, std::
 // Checks a queue's arguments, and the properties that its type requires. Every queue that any release has stored
 // passes, so imports and restores use this check.
 std::optional<ClientError> check_queue_definition(const QueueDefinition& wanted, std::string_view vhost);
+// Checks x-delivery-rate, which check_queue_definition() does not.
+std::optional<ClientError> check_delivery_rate(const QueueDefinition& wanted, std::string_view vhost);
 // Checks a queue that a client's declaration would create. Adds the restrictions that earlier releases lacked.
 std::optional<ClientError> check_new_queue(const QueueDefinition& wanted, std::string_view vhost);
 
@@ -33,9 +35,9 @@ QueueSettings settings_of(const QueueDefinition& definition, const amqp::Table* 
 // Returns an error if this version has no implementation of the queue's type. Such a queue can only be deleted.
 std::optional<ClientError> check_type_supported(const QueueDefinition& queue, std::string_view vhost);
 
-// Returns an error if declaring `wanted` is not equivalent to `existing`. `wanted.exclusive_owner` is the declaring
-// session if it asks for an exclusive queue, else none. `is_relaxed`: an existing quorum queue may be redeclared as a
-// classic queue.
+// Returns an error if declaring `wanted` is not equivalent to `existing`, whose former arguments count too.
+// `wanted.exclusive_owner` is the declaring session if it asks for an exclusive queue, else none. `is_relaxed`: an
+// existing quorum queue may be redeclared as a classic queue.
 std::optional<ClientError> check_equivalence(const QueueDefinition& existing, const QueueDefinition& wanted,
                                              std::string_view vhost, bool is_relaxed = false);
 

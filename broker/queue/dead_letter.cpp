@@ -274,7 +274,29 @@ MessageRef without_recent_deaths(MessageRef message) {
   return with_traits(*message, traits);
 }
 
-std::optional<RedrivenMessage> make_redriven(const Message& dead_letter) {
+MessageRef with_new_attempts(MessageRef message, std::string_view queue) {
+  constexpr std::string_view kDeliveryCount = "x-delivery-count";
+  amqp::PropertiesView view;
+  amqp::scan_properties(message->properties(), view);
+  Array deaths = deaths_of(*message);
+  const auto is_in_queue = [queue](const Value& death) { return has_text(*death.get<Table>(), "queue", queue); };
+  // If the broker's only entry has parked the message, no application has counted attempts with it.
+  const bool is_only_parked = deaths.size() == 1 && message->traits().dead_lettered;
+  const bool was_retried = !is_only_parked && std::ranges::any_of(deaths, is_in_queue);
+  if (!was_retried && !amqp::find_in_table(view.headers, kDeliveryCount)) return message;
+  amqp::Properties properties = properties_of(*message);
+  properties.headers.erase(kDeliveryCount);
+  if (was_retried) {
+    for (Value& death : deaths) death.get<Table>()->set("count", std::int64_t{0});
+    properties.headers.set(kDeaths, std::move(deaths));
+  }
+  ByteBuffer encoded;
+  amqp::encode_properties(properties, encoded);
+  return derive_message(message->exchange(), message->routing_key(), encoded.view(), *message, message->traits());
+}
+
+std::optional<RedrivenMessage> make_redriven(const MessageRef& message) {
+  const Message& dead_letter = *message;
   // A client could name any queue.
   if (!dead_letter.traits().dead_lettered) return std::nullopt;
   const Array deaths = deaths_of(dead_letter);
@@ -288,8 +310,10 @@ std::optional<RedrivenMessage> make_redriven(const Message& dead_letter) {
   MessageTraits traits = dead_letter.traits();
   traits.dead_lettered = false;
   traits.recent_deaths = 0;
-  return RedrivenMessage{*death.find("queue")->text(), derive_message(as_short_string(exchange), as_short_string(key),
-                                                                      dead_letter.properties(), dead_letter, traits)};
+  const std::string& queue = *death.find("queue")->text();
+  const MessageRef renewed = with_new_attempts(message, queue);
+  return RedrivenMessage{
+      queue, derive_message(as_short_string(exchange), as_short_string(key), renewed->properties(), *renewed, traits)};
 }
 
 }  // namespace warren::broker

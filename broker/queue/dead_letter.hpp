@@ -48,14 +48,19 @@ bool has_overlong_history(const Message& dead_letter);
 // Returns the message as if a client had republished it, so that cycle detection ignores its earlier x-death entries.
 MessageRef without_recent_deaths(MessageRef message);
 
+// Returns the message as it must enter `queue` to get a full new round of attempts there. It loses an x-delivery-count
+// that a client has copied into it. If it has died in that queue before, and has been through a retry loop, the counts
+// in its x-death history return to zero, because applications count attempts with them.
+MessageRef with_new_attempts(MessageRef message, std::string_view queue);
+
 // A dead letter that is being sent back (redriven) to the queue that dead-lettered it.
 struct RedrivenMessage {
   std::string queue;   // the queue that dead-lettered the message most recently
-  MessageRef message;  // with its exchange and routing key from that queue, and its x-death history
+  MessageRef message;  // with its exchange and routing key from that queue; see also with_new_attempts()
 };
 
 // Prepares a dead letter for its return to the queue that dead-lettered it. Returns none if the message has no x-death
 // entry, or if it was not the broker that dead-lettered it.
-std::optional<RedrivenMessage> make_redriven(const Message& dead_letter);
+std::optional<RedrivenMessage> make_redriven(const MessageRef& message);
 
 }  // namespace warren::broker

@@ -11,12 +11,12 @@
 
 namespace warren::broker {
 
-// Owns the delivery rules of a FIFO queue, which make it behave as a quorum queue, a partition, or both. Most queues
-// have no rule, and do not allocate this object.
+// Owns the delivery rules of a FIFO queue, which make it behave as a quorum queue or a partition, count its
+// redeliveries, or limit its rate. Most queues have no rule, and do not allocate this object.
 class DeliveryRules {
  public:
   // The number of kinds of rules. A queue has at most one of each.
-  static constexpr std::size_t kKinds = 2;
+  static constexpr std::size_t kKinds = 4;
 
   // Whether a queue with these settings has any rule.
   static bool are_needed(const QueueSettings& settings);

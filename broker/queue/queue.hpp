@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <string_view>
 #include <vector>
 
 #include "base/ids.hpp"
@@ -24,6 +25,7 @@
 namespace warren::broker {
 
 struct QueueConsumer;
+class DeliveryCounts;
 class Partition;
 class StreamLog;
 
@@ -57,11 +59,17 @@ struct MessageBreakdown {
 
 // The state of a queue that operators can see besides its counts. The pointers are valid until the queue's next input.
 struct QueueDescription {
-  const Message* next_message = nullptr;           // null: no message is ready, or the first one is paged out
-  bool can_deliver = false;                        // at least one consumer can receive a message now
-  const QueueConsumer* active_consumer = nullptr;  // null unless the queue has a single active consumer
-  const Partition* partition = nullptr;            // null unless the queue is a partition
-  const StreamLog* stream_log = nullptr;           // null unless the queue is a stream
+  const Message* next_message = nullptr;            // null: no message is ready, or the first one is paged out
+  bool can_deliver = false;                         // at least one consumer can receive a message now
+  const QueueConsumer* active_consumer = nullptr;   // null unless the queue has a single active consumer
+  const Partition* partition = nullptr;             // null unless the queue is a partition
+  const StreamLog* stream_log = nullptr;            // null unless the queue is a stream
+  const DeliveryCounts* delivery_counts = nullptr;  // null unless the queue has counted a requeue
+  bool is_throttled = false;  // a pause or the rate limit holds deliveries back, not the consumers
+  bool awaits_retry = false;  // a partition delivers nothing until a retry delay has passed
+  // Identifies the latest message that a client requeued for at least the second time: its message_id, or else its
+  // correlation_id. Empty if there is no such message, or it has neither.
+  std::string_view repeated_message_id = {};
 };
 
 // How long the ready messages of a queue have waited, and what limits them.

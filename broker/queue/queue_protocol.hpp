@@ -121,7 +121,7 @@ enum class AckOutcome : std::uint8_t {
   undelivered,  // never reached the client: marked only if a later message was delivered meanwhile
 };
 
-// Why messages are requeued. Sessions report the cause only to quorum queues.
+// Why messages are requeued.
 enum class RequeueCause : std::uint8_t {
   nack,  // basic.nack or basic.recover
   reject,

@@ -26,6 +26,7 @@ struct DeadLetterTarget {
   std::string exchange;                         // "": the default exchange
   std::optional<std::string> routing_key = {};  // none: the message keeps its routing keys
   bool is_mandatory = false;                    // if a dead letter reaches no queue, the message stays and is retried
+  friend bool operator==(const DeadLetterTarget&, const DeadLetterTarget&) = default;
 };
 
 // The delay before a requeued message is redelivered: min_ms times its delivery count, at most max_ms.
@@ -34,12 +35,7 @@ struct DelayedRetry {
   bool after_return = false;   // delay after basic.nack or basic.recover
   std::int64_t min_ms = 0;
   std::int64_t max_ms = 0;  // if less than min_ms, the delay is always min_ms
-};
-
-// The settings that only quorum queues have.
-struct QuorumSettings {
-  std::int64_t delivery_limit = -1;  // how often a message may be requeued; negative: unlimited
-  DelayedRetry retry = {};
+  friend bool operator==(const DelayedRetry&, const DelayedRetry&) = default;
 };
 
 // How a queue recognises publishes that it has already accepted.
@@ -52,6 +48,7 @@ struct DeduplicationSettings {
 
   // Whether a key is remembered for a window. Otherwise it is remembered while its message is in the queue.
   bool has_window() const { return ttl_ms || keys_max; }
+  friend bool operator==(const DeduplicationSettings&, const DeduplicationSettings&) = default;
 };
 
 // What a partition knows about its place in the partitioned queue.
@@ -80,12 +77,21 @@ struct QueueSettings {
   bool auto_delete = false;  // from the declaration, not from arguments
   bool durable = false;      // durable and not exclusive: persistent messages survive a restart
   bool has_members = false;  // replicated to a fixed set of members, by majority; see QueueDefinition
-  std::shared_ptr<const PartitionRole> partition = {};      // null: the queue is not partitioned
-  std::optional<QuorumSettings> quorum = {};                // none: not a quorum queue
+  std::shared_ptr<const PartitionRole> partition = {};  // null: the queue is not partitioned
+  bool is_quorum = false;
+  std::int64_t delivery_limit = -1;  // how often a message may be requeued; negative: unlimited
+  DelayedRetry retry = {};
+  bool is_paused = false;
+  std::optional<double> delivery_rate = {};  // deliveries per second; for a partition, its share. None: unlimited
   std::optional<DeduplicationSettings> deduplication = {};  // none: every publish is enqueued
 
   // The number of priority levels.
   std::size_t levels() const { return max_priority ? std::size_t{*max_priority} + 1 : 1; }
+  // Whether the queue counts how often each message was requeued.
+  bool counts_deliveries() const {
+    return is_quorum || delivery_limit >= 0 || retry.after_failure || retry.after_return;
+  }
+  friend bool operator==(const QueueSettings&, const QueueSettings&) = default;
 };
 
 }  // namespace warren::broker

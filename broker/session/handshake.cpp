@@ -9,6 +9,7 @@
 
 #include "amqp/emulated_release.hpp"
 
+#include "broker/catalog/cluster_name.hpp"
 #include "broker/session/client_events.hpp"
 #include "broker/session/connection_log.hpp"
 
@@ -30,8 +31,7 @@ amqp::Table server_properties(const SessionSettings& settings, const Catalog& ca
   for (const std::string_view capability : kCapabilities) capabilities.set(capability, true);
   amqp::Table properties;
   properties.set("capabilities", std::move(capabilities));
-  const std::string& committed = catalog.cluster_name();
-  properties.set("cluster_name", std::string_view(committed.empty() ? settings.cluster_name : committed));
+  properties.set("cluster_name", cluster_name_of(catalog, settings.cluster_name));
   properties.set("copyright", "The authors of Warren");
   properties.set("information", "Warren, a clustered AMQP 0-9-1 broker");
   properties.set("platform", "C++20");

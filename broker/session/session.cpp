@@ -99,6 +99,15 @@ void count_bytes(SessionState& session, const SocketCounts& more, SessionContext
   counts.add(more, session.vhost_traffic.get());
 }
 
+const char* describe_bad_header(std::string_view header) {
+  if (header.starts_with(kTlsHandshakeRecord)) return "the client uses TLS, but this is not a TLS port";
+  // The fifth byte selects plain AMQP, TLS or SASL (AMQP 1.0, 2.2).
+  if (header.starts_with("AMQP") && header.ends_with(std::string_view("\1\0\0", 3)))
+    return "bad_version: the client speaks AMQP 1.0, but Warren supports only AMQP 0-9-1; use a client library for "
+           "that";
+  return "bad_header: the client does not speak AMQP 0-9-1";
+}
+
 }  // namespace
 
 Session::Session(SessionRef self, ClientAddress peer, const SessionSettings& settings, const Now& now)
@@ -185,10 +194,7 @@ bool Session::read_header(std::string_view& bytes, SessionContext& context) {
     state_ = State::handshake;
     return true;
   }
-  log_problem(session_,
-              header.starts_with(kTlsHandshakeRecord) ? "the client uses TLS, but this is not a TLS port"
-                                                      : "bad_header: the client does not speak AMQP 0-9-1",
-              context);
+  log_problem(session_, describe_bad_header(header), context);
   session_.output.bytes().append(amqp::kProtocolHeader);  // our version
   wants_close_ = true;
   return false;

@@ -85,7 +85,9 @@ void MembershipCheck::report_majority(const MembershipView& view, const std::str
                                       MembershipCheckEffects& effects) {
   using Change = MajorityWatch::Change;
   const Change change = majority_.update(no_majority.empty(), now);
-  if (change == Change::regained) effects.log.emplace_back("controller: a majority of the cluster is reachable again");
+  // The survivor of a pair logs that it continues alone.
+  if (change == Change::regained && view.controller().situation() != broker::Situation::pair_survivor)
+    effects.log.emplace_back("controller: a majority of the cluster is reachable again");
   if (change != Change::lost) return;
   effects.log.push_back({fmt::format("controller: no majority: {}. Definitions cannot be changed, and queues on the "
                                      "missing nodes are unreachable. {}",

@@ -2,12 +2,22 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
+#include "broker/catalog/assignment/members.hpp"
 #include "broker/catalog/assignment/moves.hpp"
 
 namespace warren::cluster {
+
+bool is_complete_without(const broker::Catalog& catalog, const broker::QueueDefinition& queue, NodeId node) {
+  const auto stays = [&](NodeId other) { return other != node && catalog.node(other) != nullptr; };
+  if (stays(queue.owner)) return true;
+  const auto in_sync = static_cast<std::size_t>(std::ranges::count_if(queue.in_sync, stays));
+  // A classic queue confirms when all in-sync mirrors have a message, and another one when any majority has it.
+  return in_sync > (queue.has_members() ? broker::seats_of(queue) - broker::majority_of(queue) : 0);
+}
 
 std::optional<MembershipFailure> loss_by_removal(const broker::Catalog& catalog, NodeId node,
                                                  const std::set<QueueId>& empty_queues) {
@@ -17,7 +27,9 @@ std::optional<MembershipFailure> loss_by_removal(const broker::Catalog& catalog,
   std::vector<QueueName> damaged;
   catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
     catalog.for_each_queue_and_partition(vhost.id, [&](const broker::QueueDefinition& queue) {
-      if (queue.owner == node && queue.survives_restart() && !empty_queues.contains(queue.ref.id))
+      const bool is_needed = queue.is_stored_on(node) && !is_complete_without(catalog, queue, node) &&
+                             (queue.owner == node || (queue.has_members() && contains(queue.in_sync, node)));
+      if (is_needed && queue.survives_restart() && !empty_queues.contains(queue.ref.id))
         owned.push_back({vhost.name, queue.name});
       if (broker::may_have_lost_messages(queue, node)) damaged.push_back({vhost.name, queue.name});
     });

@@ -9,9 +9,13 @@
 
 namespace warren::cluster {
 
+// Whether the replicas of the other nodes together have every confirmed message of the queue.
+bool is_complete_without(const broker::Catalog& catalog, const broker::QueueDefinition& queue, NodeId node);
+
 // Returns the `would_lose` error if removing `node` could destroy messages, and nullopt otherwise. That is the case if
-// the node owns a durable queue that is not in `empty_queues`, or may hold messages that a damaged queue lacks.
-// `empty_queues`: the queues that the node has reported as empty; any other queue is assumed to hold messages.
+// the node has the last complete replica of a durable queue that is not in `empty_queues`, or may hold messages that a
+// damaged queue lacks. `empty_queues`: the queues that the node has reported as empty; any other queue is assumed to
+// hold messages.
 std::optional<MembershipFailure> loss_by_removal(const broker::Catalog& catalog, NodeId node,
                                                  const std::set<QueueId>& empty_queues = {});
 

@@ -98,9 +98,9 @@ BackendReply Conversation::answer(const access::UserQuestion& question) {
                         .needs_password = rules_.query_account.kind == SearchAccount::Kind::as_user};
   for (const auto& [tag, query] : rules_.tag_queries) {
     Answer<bool> has_tag = evaluate(query);
-    if (!has_tag) return std::move(has_tag.error());
-    trace_.add("tag {}: {}", tag, *has_tag ? "yes" : "no");
-    if (*has_tag) user.tags.push_back(tag);
+    // As in RabbitMQ, a query that fails only withholds its tag.
+    trace_.add("tag {}: {}", tag, !has_tag ? "no, because " + has_tag.error().reason : *has_tag ? "yes" : "no");
+    if (has_tag && *has_tag) user.tags.push_back(tag);
   }
   return {.status = BackendReply::Status::granted, .identity = std::move(user)};
 }

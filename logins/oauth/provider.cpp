@@ -81,6 +81,9 @@ std::string authorization_url(const ProviderMetadata& provider, const SignOnClie
   append_form_field(fields, "code_challenge", challenge_for(attempt.verifier));
   append_form_field(fields, "code_challenge_method", "S256");
   for (const auto& [name, value] : client.authorization_fields) append_form_field(fields, name, value);
+  // The v2 endpoint refuses this field.
+  if (!client.resource.empty() && provider.authorization_url.find("/v2.0/") == std::string::npos)
+    append_form_field(fields, "resource", client.resource);
   return with_query(provider.authorization_url, fields);
 }
 
@@ -99,6 +102,27 @@ Secret token_form(const SignOnClient& client, const JsonMap& request) {
   if (!client.secret.empty()) append_form_field(form, "client_secret", client.secret.reveal());
   for (const auto& [name, value] : client.token_fields) append_form_field(form, name, value);
   return form;
+}
+
+std::string token_origin(const SignOnClient& client, const JsonMap& request) {
+  const std::string_view page = text_of(request, "redirect_uri");
+  if (!client.secret.empty() || !is_http_url(page)) return {};
+  const Url url = *parse_url(page);
+  return fmt::format("{}://{}", url.scheme, url.address);
+}
+
+std::string other_entra_issuer(std::string_view issuer) {
+  using Form = std::pair<std::string_view, std::string_view>;  // before and after the tenant
+  constexpr Form kFirst{"https://sts.windows.net/", "/"};
+  constexpr Form kSecond{"https://login.microsoftonline.com/", "/v2.0"};
+  for (const auto& [own, other] : {std::pair{kFirst, kSecond}, {kSecond, kFirst}}) {
+    if (!issuer.starts_with(own.first)) continue;
+    const std::string_view rest = issuer.substr(own.first.size());
+    const std::string_view tenant = rest.substr(0, rest.find('/'));
+    if (!tenant.empty() && rest.substr(tenant.size()) == own.second)
+      return fmt::format("{}{}{}", other.first, tenant, other.second);
+  }
+  return {};
 }
 
 Result<JsonMap, std::string> read_token_response(unsigned status, std::string_view body,

@@ -37,6 +37,7 @@ struct SignOnClient {
   std::string scopes = "openid profile";
   std::map<std::string, std::string> authorization_fields = {};  // are added to those requests
   std::map<std::string, std::string> token_fields = {};
+  std::string resource = {};  // the token's audience, for the v1 endpoint of Entra ID; empty: it is not sent
 };
 
 // The browser keeps both until the provider sends it back. Each is random, and needs no escapes.
@@ -52,6 +53,14 @@ std::string authorization_url(const ProviderMetadata& provider, const SignOnClie
 // Returns the form for the token endpoint. `request` is the page's: it has "code", "verifier" and "redirect_uri"
 // (RFC 6749, 4.1.3), or "refresh_token" (RFC 6749, 6).
 Secret token_form(const SignOnClient& client, const JsonMap& request);
+
+// Returns the header Origin for the token endpoint; empty: none. A public client's code is redeemed as the page would
+// do it, because Entra ID requires that of a single-page application. `request`: as for token_form().
+std::string token_origin(const SignOnClient& client, const JsonMap& request);
+
+// Returns the issuer in the other version of the tokens of an Entra ID tenant, which an application receives whichever
+// endpoint it asks. Empty: the issuer is not one of Entra ID.
+std::string other_entra_issuer(std::string_view issuer);
 
 // Returns what the page needs of the token endpoint's response: "access_token", and "refresh_token", "expires_in" and
 // "logout_url" if there are any. The error is the provider's, for the user.

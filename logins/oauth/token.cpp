@@ -12,6 +12,7 @@
 #include "base/text/json.hpp"
 #include "base/text/words.hpp"
 #include "broker/access/scopes.hpp"
+#include "logins/oauth/provider.hpp"
 
 namespace warren::logins {
 namespace {
@@ -207,7 +208,10 @@ Result<access::Identity, std::string> read_claims(const SignedToken& token, cons
   if (trace.is_on()) trace.add("claims: {:.4000}", to_json(value));
   const Result<WallMs, std::string> end = check_times(claims, rules, now);
   if (!end) return end.error();
-  if (!issuers.empty() && std::ranges::count(issuers, text_of(claims, "iss")) == 0)
+  const auto is_issuer = [named = text_of(claims, "iss")](const std::string& accepted) {
+    return named == accepted || (!named.empty() && named == other_entra_issuer(accepted));
+  };
+  if (!issuers.empty() && std::ranges::none_of(issuers, is_issuer))
     return fmt::format("the token's issuer is {}, but must be '{}' (auth_oauth2.accepted_issuers)",
                        shown_claim(claims, "iss"), fmt::join(issuers, "' or '"));
   if (rules.verifies_audience && !has_audience(claims, rules.resource_server_id))

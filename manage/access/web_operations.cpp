@@ -2,11 +2,14 @@
 #include <utility>
 
 #include "broker/access/rights.hpp"
+#include "broker/queue/arguments.hpp"
+#include "manage/core/catalog_scan.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/definitions/known_keys.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/nodes/cluster_report.hpp"
+#include "manage/topology/policy_preview.hpp"
 
 namespace warren::manage {
 namespace {
@@ -50,6 +53,8 @@ RequestStep get_login(const JsonMap&, const AdminContext& context) {
                                        {"version", WARREN_VERSION},
                                        {"nodes", node_states(status)},
                                        {"has_majority", status.no_majority.empty()},
+                                       {"has_disc_node", context.catalog.standing().has_disc_node},
+                                       {"is_decommissioned", context.condition.is_decommissioned},
                                        {"has_registry", has_registry(context) && user.has_catalog_permissions()}}));
 }
 
@@ -103,6 +108,28 @@ RequestStep get_rights(const JsonMap& arguments, const AdminContext& context) {
       {"configure", may(Permission::configure)}, {"write", may(Permission::write)}, {"read", may(Permission::read)}}));
 }
 
+RequestStep list_exchange_sources(const JsonMap& arguments, const AdminContext& context) {
+  if (auto unknown = unknown_vhost(arguments, context)) return AdminResult(std::move(*unknown));
+  const std::string vhost = vhost_in(arguments);
+  const std::string target = text_in(arguments, "exchange");
+  CatalogScan scan{queues_in(context.catalog, vhost), exchanges_in(context.catalog, vhost)};
+  scan.on_queue = [target](CatalogScan& self, const broker::QueueDefinition& queue, const AdminContext& now) {
+    if (queue.is_hidden() || queue.is_delayed()) return;
+    const auto policy = now.catalog.policy_of(queue.ref.id);
+    const auto dead_letter = broker::settings_of(queue, policy ? &policy->settings : nullptr).dead_letter;
+    if (dead_letter && dead_letter->exchange == target)
+      self.rows.push_back({queue.name, {{"kind", "queue"}, {"name", queue.name}}});
+  };
+  scan.on_exchange = [target](CatalogScan& self, const broker::Exchange& exchange, const AdminContext& now) {
+    const broker::ExchangeDefinition& definition = exchange.definition;
+    const auto policy = now.catalog.policy_of(exchange);
+    const amqp::Value* alternate = alternate_under(definition, policy);
+    if (alternate != nullptr && alternate->text() != nullptr && *alternate->text() == target)
+      self.rows.push_back({definition.name, {{"kind", "exchange"}, {"name", definition.name}}});
+  };
+  return run_scan(std::move(scan), context);
+}
+
 RequestStep get_known_keys(const JsonMap&, const AdminContext&) { return AdminResult(JsonValue(known_keys())); }
 
 const Operation kWebOperations[] = {
@@ -144,6 +171,16 @@ const Operation kWebOperations[] = {
      .run = get_rights,
      .required_tag = RequiredTag::management,
      .routes = {{"GET", "/api/rights/{vhost}/{name}"}}},
+    {.name = "list_exchange_sources",
+     .meaning = "Lists the queues that dead-letter to an exchange, and the exchanges whose alternate exchange it is",
+     .arguments = {{"exchange"}},
+     .takes_vhost = true,
+     .is_command = false,
+     .shape = ResultShape::rows,
+     .columns = {"kind", "name"},
+     .run = list_exchange_sources,
+     .required_tag = RequiredTag::management,
+     .routes = {{"GET", "/api/exchanges/{vhost}/{exchange}/sources", respond_value}}},
     {.name = "get_known_keys",
      .meaning = "Lists the supported queue arguments, exchange arguments and policy keys, with types and descriptions",
      .is_command = false,

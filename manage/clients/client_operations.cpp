@@ -99,6 +99,8 @@ RequestStep close_connection(const JsonMap& arguments, const AdminContext& conte
   step.arguments = arguments;
   step.next_step = [](const Rows& closed, const JsonMap& wanted, const AdminContext& now) -> RequestStep {
     if (!closed.empty()) return AdminResult(JsonValue());
+    // As in RabbitMQ, a connection that has gone since it was listed is no error. A name may be mistyped; a pid is not.
+    if (now.user->is_operator() && text_of(wanted, "name").starts_with('<')) return AdminResult(JsonValue());
     if (now.user->is_operator()) return why_not_closed({}, wanted, now);
     ShardQueryStep search{.query = {QueryKind::connections, {}, {"name"}}, .next_step = why_not_closed};
     search.query.name = text_of(wanted, "name");

@@ -192,7 +192,7 @@ std::string_view connection_name(const Listing& listing) {
 
 template <class Listing>
 std::string channel_name(const Listing& listing) {
-  return fmt::format("{} ({})", session_state(listing).client.name, listing.channel.ref.number);
+  return name_of_channel(session_state(listing), listing.channel.ref.number);
 }
 
 template <class Listing>

@@ -51,6 +51,19 @@ std::string consumer_key(const SessionRef& session, ChannelNumber channel, broke
                      consumer.value);
 }
 
+std::string connection_label(const SessionListing& listing) {
+  constexpr std::size_t kNameBytesMax = 100;
+  const JsonMap cells = select_columns(connection_columns(), {"client_properties"}, listing);
+  const std::string_view given = text_of(map_of(cells, "client_properties"), "connection_name");
+  const std::string& addresses = listing.session.session_state().client.name;
+  return given.empty() ? fmt::format("'{}'", addresses)
+                       : fmt::format("'{}' ({})", given.substr(0, kNameBytesMax), addresses);
+}
+
+std::string name_of_channel(const broker::session::SessionState& session, ChannelNumber channel) {
+  return fmt::format("{} ({})", session.client.name, channel);
+}
+
 bool is_listed(const broker::session::SessionState& session) {
   return !session.client.internal && !session.vhost_name.empty();
 }
@@ -63,6 +76,7 @@ bool matches_query(const ShardQuery& query, const broker::session::SessionState&
 
 void SessionRows::find_items(const ShardQuery& query, const broker::session::Session& session) {
   session.for_each_channel([&](const Channel& channel) {
+    if (!query.names.empty() && !query.includes(name_of_channel(session.session_state(), channel.ref.number))) return;
     if (query.kind != QueryKind::consumers) return unlisted_.push_back({channel.ref.number, {}});
     channel.consumers.for_each([&](broker::ConsumerId id, const ChannelConsumer& consumer) {
       if (consumer.partition == 0 && (!query.queue || consumer.queue.id == query.queue))
@@ -75,6 +89,7 @@ void SessionRows::find_items(const ShardQuery& query, const broker::session::Ses
 void SessionRows::add_rows(const ShardQuery& query, const SessionListing& listing, const WorkBudget& work, Rows& rows) {
   const broker::session::Session& session = listing.session;
   if (!matches_query(query, session.session_state())) return unlisted_.clear();
+  if (query.kind == QueryKind::connections && !query.includes(session.session_state().client.name)) return;
   if (query.kind == QueryKind::connections)
     return rows.push_back(
         {sort_key_of(listing), select_columns(connection_columns(), query.columns,

@@ -66,6 +66,11 @@ ColumnSpecs channel_column_specs();
 ColumnSpecs consumer_column_specs();
 ColumnSpecs unacked_column_specs();
 
+// Names a connection for people, in quotes: the name that its client has given it, if any, and its addresses.
+std::string connection_label(const SessionListing& listing);
+
+// Returns the connection's name, followed by the channel's number in parentheses.
+std::string name_of_channel(const broker::session::SessionState& session, ChannelNumber channel);
 // Whether the session counts as a connection: it is a client's, and its handshake has opened a vhost.
 bool is_listed(const broker::session::SessionState& session);
 // Whether the query includes this session.

@@ -93,6 +93,10 @@ bool is_target_starting(const AdminError& error) {
   return error.kind == kNotForwarded && error.details.is_object() && error.details.get_object().contains("starting");
 }
 
+AdminError access_refused(std::string_view name, std::string_view user) {
+  return {fmt::format("access to '{}' refused for user '{}'", name, user), kUnavailable, "access_refused", {}};
+}
+
 AdminError no_such_user(std::string_view user) {
   return {fmt::format("User \"{}\" does not exist", user), kNoUser, "no_such_user", {}};
 }

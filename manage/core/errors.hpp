@@ -35,6 +35,8 @@ AdminError not_forwarded(std::string_view node, std::string_view why);
 AdminError not_forwarded_while_starting(std::string_view node);
 // Returns whether the error was made by not_forwarded_while_starting(), on this node or another.
 bool is_target_starting(const AdminError& error);
+// The user lacks a permission for the queue or exchange with this name.
+AdminError access_refused(std::string_view name, std::string_view user);
 AdminError no_such_user(std::string_view user);
 // The pattern is not a valid regular expression.
 AdminError invalid_pattern(std::string_view pattern, std::string_view why);

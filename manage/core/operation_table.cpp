@@ -14,14 +14,17 @@ std::span<const Operation> operations() {
   static const std::vector<Operation> kAll = [] {
     std::vector<Operation> all;
     for (const std::span<const Operation> part :
-         {cluster_operations(),       health_operations(),        node_check_operations(), user_operations(),
-          login_operations(),         vhost_operations(),         permission_operations(), limit_operations(),
-          policy_operations(),        definition_operations(),    mirror_operations(),     member_operations(),
-          member_status_operations(), critical_node_operations(), partition_operations(),  placement_operations(),
-          queue_operations(),         exchange_operations(),      client_operations(),     topology_operations(),
-          message_operations(),       inspection_operations(),    delayed_operations(),    link_operations(),
-          registry_operations(),      doctor_operations(),        backup_operations(),     process_operations(),
-          statistics_operations(),    feature_operations(),       tool_operations(),       web_operations()})
+         {cluster_operations(),       health_operations(),        node_check_operations(),
+          user_operations(),          login_operations(),         vhost_operations(),
+          permission_operations(),    limit_operations(),         policy_operations(),
+          definition_operations(),    mirror_operations(),        member_operations(),
+          member_status_operations(), critical_node_operations(), partition_operations(),
+          placement_operations(),     queue_operations(),         control_operations(),
+          exchange_operations(),      client_operations(),        topology_operations(),
+          message_operations(),       inspection_operations(),    delayed_operations(),
+          link_operations(),          registry_operations(),      doctor_operations(),
+          backup_operations(),        process_operations(),       statistics_operations(),
+          feature_operations(),       tool_operations(),          web_operations()})
       all.insert(all.end(), part.begin(), part.end());
     return all;
   }();

@@ -70,6 +70,7 @@ std::span<const Operation> partition_operations();
 std::span<const Operation> placement_operations();
 
 // queues/
+std::span<const Operation> control_operations();
 std::span<const Operation> queue_operations();
 
 // registry/

@@ -21,6 +21,13 @@ JsonValue object_value(const ProblemObject& object) {
   return cells;
 }
 
+void hide_objects(JsonMap& problem, const std::function<bool(std::string_view vhost)>& is_visible) {
+  JsonList visible;
+  for (const JsonValue& object : list_of(problem, "objects"))
+    if (object.is_object() && is_visible(text_of(object.get_object(), "vhost"))) visible.push_back(object);
+  problem["objects"] = std::move(visible);
+}
+
 std::string advice_text(const JsonMap& remedy) {
   std::string text = fmt::format("  - {}\n", printable_text(text_of(remedy, "text")));
   if (const auto loss = text_of(remedy, "loss"); !loss.empty())
@@ -75,6 +82,14 @@ std::string ctl_command(std::initializer_list<std::string_view> words,
   if (std::ranges::any_of(arguments, [](std::string_view word) { return word.starts_with('-'); })) line += " --";
   for (const std::string_view word : arguments) line += ' ' + shell_word(word);
   return line;
+}
+
+void add_linked_object(std::vector<ProblemObject>& objects, ProblemObject object) {
+  constexpr std::size_t kLinkedMax = 10;
+  const auto at = std::ranges::lower_bound(objects, object);
+  if (at != objects.end() && *at == object) return;
+  objects.insert(at, std::move(object));
+  if (objects.size() > kLinkedMax) objects.pop_back();
 }
 
 Problem about_node(std::string_view node, Problem problem) {
@@ -162,6 +177,7 @@ JsonMap ProblemList::report(const std::function<bool(std::string_view vhost)>& i
           findings.omitted + std::erase_if(shown, [&](const JsonMap& one) {
             return !is_visible(text_of(one, "vhost")) || (flag_of(one, "confidential") && !shows_confidential);
           });
+      for (JsonMap& one : shown) hide_objects(one, is_visible);
       std::ranges::sort(shown, {}, [](const JsonMap& one) { return text_of(one, "text"); });
       problems.insert(problems.end(), shown.begin(), shown.end());
       const std::size_t group_size = severity == Severity::notice ? shown.size() : 1;

@@ -36,8 +36,11 @@ struct ProblemObject {
   std::string name;
   std::string vhost = {};  // of a queue or exchange
 
-  bool operator==(const ProblemObject&) const = default;
+  auto operator<=>(const ProblemObject&) const = default;
 };
+
+// For a problem about many objects: keeps the first ten of them in the order of their names, each once.
+void add_linked_object(std::vector<ProblemObject>& objects, ProblemObject object);
 
 struct Problem {
   std::string text;
@@ -45,7 +48,7 @@ struct Problem {
   std::string vhost = {};        // only users of this vhost see the problem; empty: all do
   bool is_confidential =
       false;  // only administrators see it: it quotes the log or the configuration, or helps an attacker
-  std::vector<ProblemObject> objects = {};
+  std::vector<ProblemObject> objects = {};  // users see only those of their vhosts
 };
 
 // Adds a node to the objects of the problem.

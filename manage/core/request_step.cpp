@@ -8,6 +8,7 @@
 #include "base/limits.hpp"
 #include "base/regex.hpp"
 #include "broker/catalog/assignment/partitions.hpp"
+#include "broker/catalog/checks.hpp"
 #include "broker/session/context.hpp"
 #include "manage/core/catalog_scan.hpp"
 #include "manage/partitioned/partition_rows.hpp"
@@ -292,6 +293,21 @@ const broker::QueueDefinition* queue_in(const JsonMap& arguments, const AdminCon
   const std::vector<QueueId>& partitions = queue->partitioning->partitions;
   const auto at = static_cast<std::size_t>(*number);
   return at < partitions.size() ? context.catalog.queue(partitions[at]) : nullptr;
+}
+
+Result<const broker::QueueDefinition*, AdminError> named_queue(const JsonMap& arguments, const AdminContext& context) {
+  if (auto unknown = unknown_vhost(arguments, context)) return *std::move(unknown);
+  const std::string vhost = vhost_in(arguments);
+  const std::string_view name = text_of(arguments, "queue");
+  if (const auto* queue = context.catalog.find_queue(context.catalog.find_vhost(vhost)->id, name)) return queue;
+  return AdminError{"no " + broker::describe_queue(name, vhost), kUnavailable, "not_found", {}};
+}
+
+std::optional<AdminError> check_permission(const JsonMap& arguments, const AdminContext& context,
+                                           access::Permission right, access::Resource resource, std::string_view name) {
+  const broker::VhostDefinition& vhost = *context.catalog.find_vhost(vhost_in(arguments));
+  if (context.user->may(context.catalog, {vhost.id, vhost.name, resource, right, name})) return std::nullopt;
+  return access_refused(name, context.user->name());
 }
 
 const broker::UserDefinition* user_in(const JsonMap& arguments, const AdminContext& context) {

@@ -155,6 +155,12 @@ std::string queried_vhost(const JsonMap& arguments);
 std::vector<std::string> columns_in(const JsonMap& arguments);
 // Null: the arguments "vhost", "queue" and, if present, "partition" name no queue.
 const broker::QueueDefinition* queue_in(const JsonMap& arguments, const AdminContext& context);
+// Returns the queue that the arguments "vhost" and "queue" name, or an error that says which does not exist.
+Result<const broker::QueueDefinition*, AdminError> named_queue(const JsonMap& arguments, const AdminContext& context);
+// Returns an error if the user lacks a permission for a queue or exchange. Requires: the argument "vhost" names a
+// vhost.
+std::optional<AdminError> check_permission(const JsonMap& arguments, const AdminContext& context,
+                                           access::Permission right, access::Resource resource, std::string_view name);
 // Null: the argument "username" names no user.
 const broker::UserDefinition* user_in(const JsonMap& arguments, const AdminContext& context);
 std::optional<AdminError> unknown_user(const JsonMap& arguments, const AdminContext& context);

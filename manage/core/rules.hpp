@@ -28,7 +28,15 @@ struct ExaminedQueue {
   WallSeconds now_s = 0;
   Backlog backlog = {};
   Instant now_ms = 0;
+
+  // The growth of a counter in the present interval and this many before it. 0 if no history is kept.
+  std::uint64_t count_since(broker::StatsInterval intervals, broker::MessageCounter counter) const {
+    if (traffic == nullptr || now == 0) return 0;
+    return traffic->counts.now.*counter - traffic->counts.at(now - intervals).*counter;
+  }
 };
+// How far the rules look back at a queue's counters.
+inline constexpr broker::StatsInterval kRecentIntervals = 6;
 
 // Why divergent messages are not being republished.
 enum class ReplayObstacle : std::uint8_t { none, owner_away, rejected, no_queue, no_vhost };

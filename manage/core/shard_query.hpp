@@ -93,9 +93,11 @@ struct MessageQuery {
   broker::MessageFilter filter = {};
   std::uint64_t count = 0;  // at most; 0: all
 
-  // For `browsing`.
+  // For `browsing`, and for a job with MessageFilter::only_position.
   std::uint8_t after_level = 0;
-  Position after_position = 0;        // 0: from the start
+  Position after_position = 0;  // 0: from the start
+
+  // For `browsing`.
   std::uint32_t payload_bytes = 0;    // longer bodies are cut
   std::uint64_t from_offset = 0;      // of a stream
   std::uint64_t arrived_since_s = 0;  // of a stream; seconds since 1970
@@ -152,6 +154,13 @@ struct ShardQuery {
   // For the totals of a user whose permissions the catalog does not have: the vhosts that it may open, ascending.
   bool lists_vhosts = false;
   std::vector<VhostId> vhosts = {};
+  // Sorted. Only the connections, channels, exchanges or vhosts with these names need a row; empty: all. A node of the
+  // previous release returns all rows.
+  std::vector<std::string> names = {};
+
+  bool includes(std::string_view object) const {
+    return names.empty() || std::binary_search(names.begin(), names.end(), object);
+  }
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -170,6 +179,7 @@ struct ShardQuery {
     visit.flag(22, self.is_of_any_backend);
     visit.flag(23, self.lists_vhosts);
     visit.numbers(24, self.vhosts, limits::kQueriedVhostsMax);
+    visit.texts(25, self.names);
   }
 };
 

@@ -349,6 +349,9 @@ class Exporter final : public TextSource {
     // The arguments stay as clients declare them. Slots are not exported: an empty queue starts with equal ranges.
     if (queue.is_partition()) values["partitions"] = queue.partitioning->count;
     if (queue.group->has_default_type) values["has_default_type"] = true;
+    if (queue.is_paused()) values["paused_since"] = queue.controls->paused_at_s;
+    if (!queue.controls->former_arguments.empty())
+      values["former_arguments"] = value_of(queue.controls->former_arguments);
     add(std::move(values), vhost);
   }
 

@@ -20,6 +20,7 @@
 #include "broker/exchange/types.hpp"
 #include "broker/exchange/types/delayed_exchange.hpp"
 #include "broker/queue/arguments.hpp"
+#include "broker/queue/former_arguments.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "broker/session/checks/queue_defaults.hpp"
 #include "manage/definitions/file_scope.hpp"
@@ -413,6 +414,18 @@ class ImportReader::Reader {
     difference ? skip("queue", key, kExistsOtherwise + difference->text) : count(true);
   }
 
+  void read_controls(ObjectReader& object, broker::QueueDefinition& queue, const std::string& vhost) {
+    fail_if(object, broker::check_delivery_rate(queue, vhost));
+    if (!object.has("paused_since") && !object.has("former_arguments")) return;
+    const std::int64_t paused_at_s = object.number("paused_since", 0);
+    if (paused_at_s < 0) object.fail("'paused_since' must be a time in seconds since 1970");
+    if (paused_at_s != 0 && queue.type == broker::QueueType::stream) object.fail("a stream cannot be paused");
+    queue.controls.edit() = {static_cast<std::uint64_t>(paused_at_s), object.table("former_arguments")};
+    if (!broker::are_former_arguments(queue.controls->former_arguments))
+      object.fail(fmt::format("'former_arguments' must map each name to a list of at most {} values",
+                              broker::kFormerValuesMax));
+  }
+
   void read_queue(ObjectReader& object) {
     std::string vhost = read_vhost_of(object);
     broker::QueueDefinition queue;
@@ -428,6 +441,7 @@ class ImportReader::Reader {
     if (object.flag("has_default_type", false)) queue.group.edit().has_default_type = true;
     queue.type = broker::session::wanted_type(queue, default_type_in(vhost));
     fail_if(object, broker::check_queue_definition(queue, vhost));
+    read_controls(object, queue, vhost);
     if (object.has("partitions")) {
       const amqp::Value count(object.number("partitions", 0));
       queue.partitioning.edit().count = broker::partition_count(&count);

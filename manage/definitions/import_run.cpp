@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "broker/catalog/checks.hpp"
+#include "broker/catalog/control_commands.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/deduplication_arguments.hpp"
 #include "broker/queue/queue_types.hpp"
@@ -79,6 +80,7 @@ bool ImportRun::prepare(ImportCommand& command, const broker::Catalog& catalog) 
     broker::CheckError error = broker::check_queue_definition(queue, vhost->name);
     if (!error && queue.partitioning->count != 0 && broker::asks_for_deduplication(queue.arguments))
       error = broker::check_feature(catalog, kImportedPartitions);
+    if (!error) error = broker::check_controls_supported(catalog, queue);
     if (!error) error = broker::check_policy_search(catalog, vhost->id, queue.name, queue.type);
     if (error) {
       fail(error->text);

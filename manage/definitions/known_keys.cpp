@@ -27,7 +27,7 @@ using broker::kNotNeeded;
 
 constexpr broker::QueueType kDeclaredTypes[] = {broker::QueueType::classic, broker::QueueType::quorum,
                                                 broker::QueueType::stream};
-constexpr std::string_view kValueTypes[] = {"integer", "text", "boolean", "json"};
+constexpr std::string_view kValueTypes[] = {"integer", "number", "text", "boolean", "json"};
 constexpr std::string_view kFederated = "exchange classic quorum";
 
 // The arguments of queues have their help in their own rows (broker/queue/argument_table.cpp).

@@ -88,6 +88,8 @@ std::optional<HttpResponse> authorize(ApiRequest& request, const broker::Catalog
   if (route.exists == nullptr) return std::nullopt;
   request.existed = route.exists(request.path, catalog);
   if (!request.existed && route.method != "PUT") return not_found();
+  if (request.existed && request.creates_only)
+    return error_response(412, "precondition_failed", "The object already exists");
   return std::nullopt;
 }
 

@@ -36,6 +36,7 @@ struct ApiRequest {
   ApiCaller caller = {};
   WallSeconds now_s = 0;                     // when the request came
   bool existed = false;                      // the object of a PUT exists already
+  bool creates_only = false;                 // of the header "If-None-Match: *": a PUT must not replace an object
   std::optional<HttpResponse> refusal = {};  // the user may not make this request
   std::string login_token = {};              // for Route::issues_token, if the request has a password
   WallSeconds login_end_s = 0;               // of the request's cookie; zero: it has a password

@@ -92,6 +92,12 @@ bool matches_path(const ApiRequest& request, const JsonMap& object) {
   });
 }
 
+// Whether one of two paths such as "a.b" is part of the other one.
+bool overlaps(std::string_view a, std::string_view b) {
+  if (a.size() > b.size()) std::swap(a, b);
+  return b.starts_with(a) && (b.size() == a.size() || b[a.size()] == '.');
+}
+
 // Null sorts as zero.
 double number_in(const JsonValue* value) {
   if (value == nullptr) return 0;
@@ -146,6 +152,13 @@ const JsonValue* find_at(const JsonMap& object, std::string_view path) {
   if (dot == std::string_view::npos || value == nullptr) return value;
   const JsonMap* inner = value->if_object();
   return inner == nullptr ? nullptr : find_at(*inner, path.substr(dot + 1));
+}
+
+bool needs_field(std::string_view path, std::string_view field) {
+  constexpr std::string_view kDetails = "_details";
+  const std::string_view first = path.substr(0, path.find('.'));
+  return overlaps(path, field) ||
+         (first.ends_with(kDetails) && first.substr(0, first.size() - kDetails.size()) == field);
 }
 
 JsonList api_objects(const ApiRequest& request, const JsonList& rows) {

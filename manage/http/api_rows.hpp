@@ -11,6 +11,8 @@ namespace warren::manage {
 
 // The value at "a.b"; null if it is absent.
 const JsonValue* find_at(const JsonMap& object, std::string_view path);
+// Whether the value at a path, such as "messages_details.rate", is computed from the field.
+bool needs_field(std::string_view path, std::string_view field);
 
 // Convert cells that have JSON text: an object, or any value.
 JsonValue parsed_json(const JsonValue& text);

@@ -68,6 +68,15 @@ JsonValue tag_of_consumer(const JsonList& consumers, std::string_view field, con
   return {};
 }
 
+// `page` has the numbers of the page, and its rows as "items".
+HttpResponse respond_selected_page(const ApiRequest& request, JsonMap page) {
+  JsonList items = api_objects(request, list_of(page, "items"));
+  select_columns(items, request.query);
+  page["item_count"] = items.size();
+  page["items"] = std::move(items);
+  return json_response(std::move(page));
+}
+
 const JsonMap& row_in(const AdminResult& result) {
   static const JsonMap kNone;
   const JsonList* const rows = result ? result->if_array() : nullptr;
@@ -130,6 +139,7 @@ HttpResponse respond_operation(const ApiRequest&, const AdminResult& result) {
 HttpResponse respond_list(const ApiRequest& request, const AdminResult& result) {
   if (!result) return failure_response(result.error());
   if (!request.query.contains("page")) return respond_plain_list(request, result);
+  if (const JsonMap* selected = result->if_object()) return respond_selected_page(request, *selected);
   auto page = page_of(api_objects(request, *result->if_array()), request.query);
   return page ? json_response(std::move(*page)) : failure_response(page.error());
 }

@@ -4,17 +4,16 @@
 
 #include <algorithm>
 #include <map>
-#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include "base/text/url.hpp"
-#include "manage/core/count_cells.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/http/access.hpp"
 #include "manage/http/http_format.hpp"
-#include "manage/http/lists/page.hpp"
+#include "manage/http/lists/client_list.hpp"
+#include "manage/http/lists/counted_list.hpp"
 #include "manage/http/rates.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/protocol/names.hpp"
@@ -129,73 +128,6 @@ std::optional<HttpResponse> find_page(std::span<const Route> routes, std::string
 
 // ---- listings ----
 
-using ObjectKey = std::pair<std::string, std::string>;
-
-ObjectKey key_of(const JsonMap& cells) {
-  return {std::string(text_of(cells, "vhost")), std::string(text_of(cells, "name"))};
-}
-
-bool is_key(std::string_view column) { return column == "vhost" || column == "name"; }
-
-// Whether the query, which has the names in the path of the request, includes the object.
-bool is_counted(const ShardQuery& query, const JsonMap& object) {
-  return (query.vhost.empty() || text_of(object, "vhost") == query.vhost) &&
-         (query.name.empty() || text_of(object, "name") == query.name);
-}
-
-// An object that no shard has counted gets the counters of the row without a name.
-AdminResult add_counts(const ShardQuery& query, Rows rows, JsonList objects) {
-  std::map<ObjectKey, JsonValue> sums;
-  JsonMap zero;
-  for (const Row& row : rows) {
-    if (!row.cells.contains("name")) {
-      zero = row.cells;
-      continue;
-    }
-    add_cells(sums[key_of(row.cells)], row.cells);
-  }
-  JsonList counted;
-  for (JsonValue& value : objects) {
-    JsonMap& object = *value.if_object();
-    if (!is_counted(query, object)) continue;
-    const auto found = sums.find(key_of(object));
-    const JsonMap& counts = found == sums.end() ? zero : *found->second.if_object();
-    for (const auto& [name, counter] : counts)
-      if (!is_key(name)) object[name] = counter;
-    counted.push_back(std::move(value));
-    if (query.samples.exceed_limit(counted.size())) return too_many_samples();
-  }
-  return JsonValue(std::move(counted));
-}
-
-// The counters of a vhost visit all its queues, which a list of names can do without.
-bool needs_object_counts(const ApiRequest& request) {
-  const std::string_view operation = request.route->operation->name;
-  const bool wants_only_names =
-      request.path.empty() && parameter(request.query, "columns") == "name" && !request.query.contains("sort");
-  return (operation == "list_vhosts" || operation == "list_exchanges") && !wants_only_names;
-}
-
-// Lists vhosts or exchanges with the counters of all shards. Every shard counts what its own clients do.
-RequestStep object_counts_step(const OperationRequest& operation, const JsonMap& path, const SampleRanges& samples) {
-  ShardQuery query{operation.operation == "list_vhosts" ? QueryKind::vhost_counts : QueryKind::exchange_counts, {}, {}};
-  query.samples = samples;
-  if (query.kind == QueryKind::exchange_counts) query.vhost = text_of(path, "vhost");
-  if (text_of(path, "name") != kDefaultExchangeName) query.name = text_of(path, "name");
-  ShardQueryStep step{query};
-  step.next_step = [operation, query](Rows rows, const JsonMap&, const AdminContext& context) {
-    const auto counts = std::make_shared<Rows>(std::move(rows));
-    return and_then(first_step(operation, context), [query, counts](AdminResult listed) -> RequestStep {
-      if (!listed) return listed;
-      const auto objects = std::make_shared<JsonList>(std::move(listed->as_array()));
-      const bool takes_long = (objects->size() + counts->size()) * query.samples.most() > limits::kShortRowsMax;
-      return compute_result(
-          takes_long, [query, counts, objects] { return add_counts(query, std::move(*counts), std::move(*objects)); });
-    });
-  };
-  return step;
-}
-
 // Adds what a command would say with its columns and with --global.
 void add_listing_arguments(const ApiRequest& request, JsonMap& arguments) {
   const Operation& operation = *request.route->operation;
@@ -297,13 +229,13 @@ RequestStep first_step(const ApiRequest& request, const AdminContext& context) {
   Result<JsonMap, AdminError> arguments = arguments_of(request);
   if (!arguments) return AdminResult(std::move(arguments.error()));
   add_listing_arguments(request, *arguments);
-  if (needs_object_counts(request))
-    return object_counts_step({std::string(route.operation->name), std::move(*arguments)}, request.path, *samples);
+  if (is_counted_list(request)) return counted_list_step(request, std::move(*arguments), *samples, context);
   RequestStep step = first_step(*route.operation, std::move(*arguments), context);
   // A command of warrenctl has the same result as on the control socket.
   auto* rows = route.path == kOperationsPath ? nullptr : std::get_if<ShardQueryStep>(&step);
-  if (rows != nullptr) rows->query.samples = *samples;
-  return step;
+  if (rows == nullptr) return step;
+  rows->query.samples = *samples;
+  return is_client_list(request) ? client_list_step(request, std::move(*rows)) : std::move(step);
 }
 
 bool takes_long_to_respond(const ApiRequest& request, const AdminResult& result) {

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/features.hpp"
 #include "base/text/url.hpp"
 #include "broker/catalog/assignment/partitions.hpp"
 #include "broker/queue/arguments.hpp"
@@ -32,16 +33,6 @@ AdminError missing_object(std::string_view kind, std::string_view name, const Js
 // Requires: the vhost exists.
 VhostId vhost_id_in(const JsonMap& arguments, const AdminContext& context) {
   return context.catalog.find_vhost(vhost_in(arguments))->id;
-}
-
-std::optional<AdminError> check_permission(const JsonMap& arguments, const AdminContext& context, Permission right,
-                                           access::Resource resource, std::string_view name) {
-  const broker::VhostDefinition& vhost = *context.catalog.find_vhost(vhost_in(arguments));
-  if (context.user->may(context.catalog, {vhost.id, vhost.name, resource, right, name})) return std::nullopt;
-  return AdminError{fmt::format("access to '{}' refused for user '{}'", name, context.user->name()),
-                    kUnavailable,
-                    "access_refused",
-                    {}};
 }
 
 RequestStep owners_row(Rows rows, const JsonMap&, const AdminContext&) { return owners_result(std::move(rows)); }
@@ -133,6 +124,8 @@ RequestStep browse_queue(const JsonMap& arguments, const AdminContext& context) 
 
 std::optional<AdminError> complete_job(ShardQuery& query, const JsonMap& arguments, const AdminContext& context) {
   MessageQuery& job = query.messages;
+  if (job.filter.only_position != 0 && context.catalog.feature_level() < kQueueControls.level)
+    return invalid_argument("'cursor' is available once all nodes have been upgraded");
   if (job.action == JobAction::purge) {
     if (!job.filter.empty() || job.count != 0 || context.catalog.queue(query.queue)->is_delayed()) return std::nullopt;
     return invalid_argument("specify a filter or a count; to remove all messages, use purge_queue");
@@ -231,6 +224,11 @@ constexpr Option kTruncate{.name = "truncate",
                            .meaning = "truncate each payload to this many bytes (default: 4096)",
                            .type = ValueType::integer,
                            .accepted = integers_from(0, kShownPayloadBytesMax)};
+constexpr Option kJobCount{.name = "count",
+                           .value = "number",
+                           .meaning = "at most this many messages",
+                           .type = ValueType::integer,
+                           .accepted = integers_from(1)};
 constexpr Option kDryRun{.name = "dry_run", .meaning = "only count the messages"};
 constexpr Option kNoWaitForJob{.name = "no_wait",
                                .meaning = "do not wait for the job to finish; see list_message_jobs"};
@@ -242,11 +240,7 @@ const std::initializer_list<Option> kJobOptions = {
     kOlderThan,
     kNewerThan,
     kInPartition,
-    {.name = "count",
-     .value = "number",
-     .meaning = "at most this many messages",
-     .type = ValueType::integer,
-     .accepted = integers_from(1)},
+    kJobCount,
     {.name = "rate",
      .value = "number",
      .meaning = "at most this many messages per second",
@@ -362,7 +356,15 @@ const Operation kInspectionOperations[] = {
     {.name = "purge_delayed",
      .meaning = "Removes all messages held by a delayed exchange, or only those that match a filter",
      .arguments = {{"exchange"}},
-     .options = {kHasHeaders, kHasKey, kHasText, kDryRun, kNoWaitForJob},
+     .options = {kHasHeaders,
+                 kHasKey,
+                 kHasText,
+                 {.name = "cursor",
+                  .value = "cursor",
+                  .meaning = "only the message with this cursor; see browse_delayed"},
+                 kJobCount,
+                 kDryRun,
+                 kNoWaitForJob},
      .takes_vhost = true,
      .shape = ResultShape::job,
      .banner = "Purging messages of exchange '{exchange}' in vhost '{vhost}' ...",

@@ -108,6 +108,12 @@ Result<MessageQuery, AdminError> read_message_query(const JsonMap& arguments, Wa
   read_number("count", "a positive number", 1, INT64_MAX, query.count);
   read_number("rate", "a positive number", 1, UINT32_MAX, query.rate);
   read("after", "the cursor of a message", [&](auto text) { return parse_cursor(text, query); });
+  read("cursor", "the cursor of a message", [&](auto text) {
+    if (!parse_cursor(text, query)) return false;
+    filter.only_position = query.after_position--;
+    query.count = 1;
+    return true;
+  });
   read_number("offset", "a number of at least 0", 0, INT64_MAX, query.from_offset);
   read("since", "an age such as 15m, or a Unix timestamp in seconds", [&](auto text) {
     std::uint32_t time_s = 0;

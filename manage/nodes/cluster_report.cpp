@@ -8,6 +8,7 @@
 #include "base/text/words.hpp"
 #include "broker/catalog/assignment/mirror_spec.hpp"
 #include "broker/catalog/assignment/moves.hpp"
+#include "cluster/membership/removal_loss.hpp"
 #include "manage/replication/member_state.hpp"
 
 namespace warren::manage {
@@ -31,6 +32,7 @@ void count_queue(const broker::Catalog& catalog, const broker::QueueDefinition& 
     catalog.for_each_node([&](const broker::NodeDefinition& node) {
       all[node.id].last_copies += broker::may_have_lost_messages(queue, node.id);
     });
+  all[queue.owner].incomplete_elsewhere += !cluster::is_complete_without(catalog, queue, queue.owner);
   if (queue.has_members()) return count_members(catalog, queue, all);
   const auto may_be_truncated = [&] {
     const auto policy = catalog.policy_of(queue.ref.id);

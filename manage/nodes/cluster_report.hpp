@@ -12,11 +12,12 @@ namespace warren::manage {
 // The queues of one node.
 struct NodeQueues {
   // Its own ones, by what happens to them when it stops.
-  std::size_t failing_over = 0;  // an in-sync mirror takes over
-  std::size_t truncated = 0;     // a mirror that is not in sync may take over
-  std::size_t unavailable = 0;   // they wait for the node
-  std::size_t deleted = 0;       // transient and exclusive ones
-  std::size_t paused = 0;        // their other members are no majority
+  std::size_t failing_over = 0;          // an in-sync mirror takes over
+  std::size_t truncated = 0;             // a mirror that is not in sync may take over
+  std::size_t unavailable = 0;           // they wait for the node
+  std::size_t deleted = 0;               // transient and exclusive ones
+  std::size_t paused = 0;                // their other members are no majority
+  std::size_t incomplete_elsewhere = 0;  // of all these, the ones whose messages no other nodes have in full
 
   std::size_t mirrors = 0;
   std::size_t mirrors_in_sync = 0;

@@ -140,6 +140,17 @@ class ClusterRules {
   }
   const NodeQueues& held_by(const MemberStatus& member) const { return node_queues_.at(definition(member).id); }
 
+  std::vector<ProblemObject> queues_of(const MemberStatus& member) const {
+    std::vector<ProblemObject> objects;
+    const NodeId node = definition(member).id;
+    catalog_.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+      catalog_.for_each_queue_and_partition(vhost.id, [&](const broker::QueueDefinition& queue) {
+        if (queue.owner == node) add_linked_object(objects, object_of(catalog_, queue));
+      });
+    });
+    return objects;
+  }
+
   // The node to force. Null if the most current node has another kind, or if a missing node runs and refuses to
   // connect.
   const broker::NodeDefinition* most_current(broker::NodeKind kind) const {
@@ -219,12 +230,13 @@ class ClusterRules {
     const NodeQueues& held = held_by(member);
     Problem problem{fmt::format("Node {} is down or unreachable.", member.name), {start_node(member)}};
     if (held.queues() != 0) problem.text += fmt::format(" Unavailable queues: {}.", held.queues());
+    problem.objects = queues_of(member);
     if (held.members != 0)
       problem.text += fmt::format(" Quorum queues and streams missing a replica: {}.", held.members);
     if (!can_remove || member.running) return problem;
+    const std::size_t lost = held.incomplete_elsewhere;
     std::string loss;
-    if (held.queues() != 0)
-      loss = fmt::format("its queues ({}), including the messages that are not on any mirror", held.queues());
+    if (lost != 0) loss = fmt::format("its queues ({}), including the messages that are not on any mirror", lost);
     if (held.last_copies != 0)
       loss += fmt::format("{}the messages that damaged queues ({}) could recover from it", loss.empty() ? "" : ", and ",
                           held.last_copies);

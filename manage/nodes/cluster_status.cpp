@@ -75,7 +75,6 @@ std::string_view health_of(const broker::NodeDefinition* node) {
 
 ClusterStatus cluster_status(const cluster::MembershipView& view, bool lost_majority) {
   ClusterStatus status;
-  status.cluster_name = view.catalog().cluster_name();
   status.node = view.self().name;
   if (const broker::NodeDefinition* leader = view.catalog().node(view.controller().status().leader))
     status.leader = leader->name;

@@ -10,6 +10,7 @@
 #include "manage/http/routes.hpp"
 #include "manage/nodes/cluster_report.hpp"
 #include "manage/placement/preview.hpp"
+#include "manage/queues/requeue_loops.hpp"
 #include "manage/queues/stalled_consumers.hpp"
 #include "manage/replication/member_rules.hpp"
 #include "manage/replication/member_state.hpp"
@@ -54,6 +55,9 @@ void add_reported_problems(const Rows& rows, const broker::Catalog& catalog, Pro
   StalledConsumers stalled;
   stalled.add_rows(rows);
   stalled.report(catalog, problems);
+  RequeueLoops loops;
+  loops.add_rows(rows);
+  loops.report(catalog, problems);
 }
 
 RequestStep examine_definitions(const Rows& rows, const JsonMap&, const AdminContext& context) {
@@ -62,7 +66,7 @@ RequestStep examine_definitions(const Rows& rows, const JsonMap&, const AdminCon
   const auto outages = std::make_shared<MemberOutages>();
   CatalogScan scan;
   if (context.app_running) scan.exchanges = exchanges_in(context.catalog, {});
-  if (context.app_running) scan.queues = queues_with_members(context.catalog);
+  if (context.app_running) scan.queues = replicated_queues(context.catalog);
   scan.on_queue = [problems, outages, target_group_size = context.cluster_status().target_group_size](
                       CatalogScan&, const broker::QueueDefinition& queue, const AdminContext& now) {
     outages->examine(now.catalog, queue);

@@ -14,6 +14,7 @@
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
 #include "manage/partitioned/partition_rows.hpp"
+#include "manage/replication/member_state.hpp"
 
 namespace warren::manage {
 namespace {
@@ -25,15 +26,8 @@ std::string phrase(const JsonMap& arguments) {
   return broker::describe_queue(text_of(arguments, "queue"), vhost_in(arguments));
 }
 
-Result<const QueueDefinition*, AdminError> find_queue(const JsonMap& arguments, const AdminContext& context) {
-  if (auto unknown = unknown_vhost(arguments, context)) return *std::move(unknown);
-  const VhostId vhost = context.catalog.find_vhost(vhost_in(arguments))->id;
-  if (const QueueDefinition* queue = context.catalog.find_queue(vhost, text_of(arguments, "queue"))) return queue;
-  return AdminError{"no " + phrase(arguments), kUnavailable, "not_found", {}};
-}
-
 Result<const QueueDefinition*, AdminError> find_partitioned(const JsonMap& arguments, const AdminContext& context) {
-  Result<const QueueDefinition*, AdminError> queue = find_queue(arguments, context);
+  Result<const QueueDefinition*, AdminError> queue = named_queue(arguments, context);
   if (!queue || (*queue)->is_partition()) return queue;
   return invalid_argument(phrase(arguments) + " is not partitioned; use set_partitions to partition it");
 }
@@ -84,7 +78,7 @@ JsonMap partition_cells(const broker::Catalog& catalog, const QueueDefinition& f
                                                                : "retired"},
                 {"waits_for", waits_of(catalog, slots, partition, owners_row)}};
   cells["mirrors"] = node_names(catalog, partition.mirrors);
-  cells["synchronised_mirrors"] = node_names(catalog, partition.in_sync);
+  cells["synchronised_mirrors"] = node_names(catalog, mirrors_shown_in_sync(catalog, partition));
   if (owners_row == nullptr) return cells;
   for (const DepthCounter& depth : kDepthCounters) cells[depth.name] = integer_of(*owners_row, depth.name).value_or(0);
   cells["publish_rate"] = rate_of(*owners_row, "publish");
@@ -154,21 +148,15 @@ std::optional<broker::Slot> parse_slot(std::string_view text) {
 }
 
 // A user of the HTTP API needs the permission to declare the queue.
-std::optional<AdminError> check_may_configure(const QueueDefinition& queue, const AdminContext& context) {
-  const std::string& vhost = context.catalog.vhost(queue.vhost)->name;
-  if (context.user->may(context.catalog,
-                        {queue.vhost, vhost, access::Resource::queue, access::Permission::configure, queue.name}))
-    return std::nullopt;
-  return AdminError{fmt::format("access to '{}' refused for user '{}'", queue.name, context.user->name()),
-                    kUnavailable,
-                    "access_refused",
-                    {}};
+std::optional<AdminError> check_may_configure(const JsonMap& arguments, const AdminContext& context) {
+  return check_permission(arguments, context, access::Permission::configure, access::Resource::queue,
+                          text_of(arguments, "queue"));
 }
 
 RequestStep move_slots(const JsonMap& arguments, const AdminContext& context) {
   const auto queue = find_partitioned(arguments, context);
   if (!queue) return AdminResult(queue.error());
-  if (auto refused = check_may_configure(**queue, context)) return AdminResult(*std::move(refused));
+  if (auto refused = check_may_configure(arguments, context)) return AdminResult(*std::move(refused));
   const std::string_view range = text_of(arguments, "slots");
   const std::size_t dash = range.find('-');
   const std::optional<broker::Slot> first = parse_slot(range.substr(0, dash));
@@ -184,9 +172,9 @@ RequestStep move_slots(const JsonMap& arguments, const AdminContext& context) {
 }
 
 RequestStep set_partitions(const JsonMap& arguments, const AdminContext& context) {
-  const auto queue = find_queue(arguments, context);
+  const auto queue = named_queue(arguments, context);
   if (!queue) return AdminResult(queue.error());
-  if (auto refused = check_may_configure(**queue, context)) return AdminResult(*std::move(refused));
+  if (auto refused = check_may_configure(arguments, context)) return AdminResult(*std::move(refused));
   const amqp::Value wanted(integer_of(arguments, "count").value_or(0));
   const broker::PartitionNumber count = broker::partition_count(&wanted);
   if (count == 0)

@@ -5,6 +5,9 @@
 
 namespace warren::manage {
 
+// Warren has its queue arguments, but not its exchange type.
+inline constexpr std::string_view kDeduplicationPlugin = "rabbitmq_message_deduplication";
+
 inline constexpr std::string_view kBuiltInPlugins[] = {
     "rabbitmq_auth_backend_cache",
     "rabbitmq_auth_backend_http",
@@ -18,6 +21,7 @@ inline constexpr std::string_view kBuiltInPlugins[] = {
     "rabbitmq_federation_management",
     "rabbitmq_management",
     "rabbitmq_management_agent",
+    kDeduplicationPlugin,
     "rabbitmq_peer_discovery_common",
     "rabbitmq_peer_discovery_k8s",
     "rabbitmq_prometheus",

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "amqp/emulated_release.hpp"
+#include "manage/protocol/plugins.hpp"
 
 namespace warren::manage {
 namespace {
@@ -162,6 +163,7 @@ JsonValue value_of(const ProcessStatus& status) {
       {"shards", status.shards},
       {"data_directory", status.data_directory},
       {"config_files", status.config_file.empty() ? JsonList{} : JsonList{status.config_file}},
+      {"active_plugins", JsonList(std::begin(kBuiltInPlugins), std::end(kBuiltInPlugins))},
       {"log_files", JsonList{status.log_file.empty() ? JsonValue("<stdout>") : JsonValue(status.log_file)}},
       {"alarms", std::move(alarms)},
       {"memory", JsonMap{{"total", status.memory_resident_bytes}, {"rss", status.memory_resident_bytes}}},

@@ -130,6 +130,7 @@ list_global_parameters
 )",
      R"(
 get_known_keys
+list_exchange_sources
 )"},
     {"queues", "Queues, exchanges and bindings", R"(
 list_queues -p shop name messages consumers
@@ -138,6 +139,9 @@ list_unacked orders
 declare_queue orders --arguments '{"x-queue-type": "quorum"}'
 delete_queue orders --if-empty
 purge_queue orders
+update_queue orders '{"x-max-length": 5000, "x-message-ttl": null}'
+pause_queue orders
+resume_queue orders
 list_exchanges name type
 declare_exchange shop --type topic
 delete_exchange shop --if-unused

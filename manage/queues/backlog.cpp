@@ -42,7 +42,9 @@ Backlog measure_backlog(const broker::Queue& queue, const broker::QueueStats& st
   const broker::BacklogTrend trend = traffic == nullptr ? broker::BacklogTrend(now.instant_ms) : traffic->trend;
   const broker::BacklogTrend::Change change = trend.change(now.instant_ms);
   const bool has_consumers = stats.consumers != 0;
-  backlog.consumer_lag_s = has_consumers && !waiting.are_held_back ? waiting.oldest_age_s : 0;
+  const bool waits_by_design = waiting.are_held_back || description.awaits_retry;
+  backlog.is_throttled = description.is_throttled;
+  backlog.consumer_lag_s = has_consumers && !waits_by_design && !backlog.is_throttled ? waiting.oldest_age_s : 0;
   backlog.growth_per_s =
       1000.0 * static_cast<double>(change.messages) / static_cast<double>(std::max(change.within_ms, kRateTimeMin_ms));
   if (stats.ready == 0)
@@ -55,11 +57,11 @@ Backlog measure_backlog(const broker::Queue& queue, const broker::QueueStats& st
   const bool had_consumers =
       has_consumers || (traffic != nullptr && traffic->counts.now.deliver + traffic->counts.now.deliver_no_ack != 0);
   backlog.is_retry = !had_consumers && waiting.expires_in_s && waiting.has_dead_letter_target;
-  if (stats.ready == 0 || backlog.is_retry) return backlog;
+  if (stats.ready == 0 || backlog.is_retry || backlog.is_throttled) return backlog;
 
   const bool has_waited = waiting.oldest_age_s >= kBacklogPatience_s;
   const bool has_paused = trend.without_delivery_ms(now.instant_ms) >= kBacklogPatience_s * 1000;
-  backlog.is_growing = has_waited && !waiting.are_held_back && change.messages >= kGrowthMin;
+  backlog.is_growing = has_waited && !waits_by_design && change.messages >= kGrowthMin;
   backlog.is_unread = has_waited && has_paused && !has_consumers;
   backlog.is_stalled = has_paused && has_consumers && !description.can_deliver;
   return backlog;

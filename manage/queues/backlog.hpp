@@ -16,8 +16,8 @@ inline constexpr std::int64_t kBacklogPatience_s = 30;
 
 struct Backlog {
   std::int64_t oldest_age_s = 0;  // see broker::WaitingMessages
-  // Equals oldest_age_s, but is zero if the queue has no consumer, or if it is a stream, whose readers may begin in the
-  // past.
+  // Equals oldest_age_s, but is zero if the queue has no consumer, holds its messages back itself, or is a stream,
+  // whose readers may begin in the past.
   std::int64_t consumer_lag_s = 0;
   double growth_per_s = 0;  // of the ready messages; negative: they become fewer
   // Both are at the present rates. Zero: that is so now. None: it will not happen.
@@ -28,6 +28,7 @@ struct Backlog {
   bool is_growing = false;  // its messages become more, and the oldest one has waited long; never a retry queue
   bool is_unread = false;   // its messages have waited long, and no client has asked for one; never a retry queue
   bool is_stalled = false;  // it has ready messages, but its consumers have taken none for long
+  bool is_throttled = false;  // a pause or the rate limit holds messages back; excludes the three above
 };
 
 // `stats`: of the queue. `traffic`: null if it has had no message.

@@ -1,4 +1,5 @@
 // The metrics of backlogs. RabbitMQ has none of them.
+#include "broker/queue/control_arguments.hpp"
 #include "manage/core/metric_table.hpp"
 
 namespace warren::manage {
@@ -13,6 +14,12 @@ template <std::optional<std::int64_t> Backlog::*kMember>
 double forecast_value(const QueueListing& queue) {
   const std::optional<std::int64_t>& seconds = queue.backlog.*kMember;
   return seconds ? static_cast<double>(*seconds) : kNoSample;
+}
+
+double paused_value(const QueueListing& queue) { return queue.definition.is_paused() ? 1 : 0; }
+
+double rate_limit_value(const QueueListing& queue) {
+  return broker::delivery_rate_of(queue.definition).value_or(kNoSample);
 }
 
 constexpr Metric backlog_gauge(std::string_view name, std::string_view help, MetricLabels labels,
@@ -33,6 +40,11 @@ constexpr Metric kBacklogMetrics[] = {
                   MetricLabels::minimum, forecast_value<&Backlog::time_to_full_s>),
     backlog_gauge("queue_growing", "1 if messages arrive faster than they leave and the oldest has waited a long time",
                   MetricLabels::object, backlog_value<&Backlog::is_growing>),
+    backlog_gauge("queue_paused", "1 if an operator has paused the deliveries of the queue", MetricLabels::object,
+                  paused_value),
+    backlog_gauge("queue_delivery_rate_limit",
+                  "The limit on deliveries per second that x-delivery-rate sets; absent without one",
+                  MetricLabels::minimum, rate_limit_value),
 };
 
 }  // namespace

@@ -15,12 +15,14 @@
 #include "broker/catalog/assignment/mirror_spec.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/consumers/consumers.hpp"
+#include "broker/queue/control_arguments.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "manage/clients/session_rows.hpp"
 #include "manage/core/count_cells.hpp"
 #include "manage/core/erlang_cells.hpp"
 #include "manage/partitioned/partition_rows.hpp"
 #include "manage/placement/move_progress.hpp"
+#include "manage/queues/settings_change.hpp"
 #include "manage/replication/member_rows.hpp"
 #include "manage/replication/member_state.hpp"
 #include "manage/topology/policy_rows.hpp"
@@ -144,17 +146,25 @@ JsonValue mirrors(const QueueListing& listing) {
 JsonValue in_sync_mirrors(const QueueListing& listing) {
   if (!is_mirrored_classic(listing)) return "";
   JsonList pids;
-  for (const NodeId node : std::views::reverse(listing.definition.in_sync)) pids.push_back(pid_on(listing, node));
+  const std::vector<NodeId> in_sync = mirrors_shown_in_sync(listing.catalog, listing.definition);
+  for (const NodeId node : std::views::reverse(in_sync)) pids.push_back(pid_on(listing, node));
   return pids;
 }
 
 // Null if the queue is not mirrored.
-template <std::vector<NodeId> broker::QueueDefinition::*nodes>
-std::optional<TextList> node_names(const QueueListing& listing) {
+std::optional<TextList> names_of_mirrors(const QueueListing& listing, const std::vector<NodeId>& nodes) {
   if (!is_mirrored_classic(listing)) return {};
   TextList names;
-  for (const NodeId node : listing.definition.*nodes) names.emplace_back(node_name(listing.catalog, node));
+  for (const NodeId node : nodes) names.emplace_back(node_name(listing.catalog, node));
   return names;
+}
+
+std::optional<TextList> mirror_nodes(const QueueListing& listing) {
+  return names_of_mirrors(listing, listing.definition.mirrors);
+}
+
+std::optional<TextList> in_sync_nodes(const QueueListing& listing) {
+  return names_of_mirrors(listing, mirrors_shown_in_sync(listing.catalog, listing.definition));
 }
 
 // Null if the queue has no retained copies.
@@ -210,11 +220,13 @@ std::string state(const QueueListing& listing) {
   if (is_in_minority(listing)) return "minority";
   if (listing.stats == nullptr) return listing.unreachable ? "unreachable" : "down";
   if (!broker::is_supported(listing.definition.type)) return "unavailable";
+  if (!irreplaceable_replicas(listing.catalog, listing.definition).empty()) return "unavailable";
   if (listing.definition.ref.epoch > broker::kLastEpochWithPositions) return "exhausted";
   if (listing.phase == broker::QueuePhase::candidate) return "electing";
   if (listing.phase == broker::QueuePhase::suspended) return "suspended";
   if (listing.phase == broker::QueuePhase::deleting) return "deleting";
   if (listing.phase == broker::QueuePhase::transferring) return "transferring";
+  if (listing.definition.is_paused()) return "paused";
   return listing.synced_messages && !listing.definition.has_members()
              ? fmt::format("{{syncing, {}}}", *listing.synced_messages)
              : "running";
@@ -244,11 +256,16 @@ std::optional<std::uint64_t> unconfirmed_dead(const QueueListing& listing) {
 
 // The limit that argument and policies give; null: there is none.
 std::optional<std::int64_t> delivery_limit(const QueueListing& listing) {
-  if (listing.definition.type != broker::QueueType::quorum) return {};
   const auto policy = effective_policy(listing);
-  const auto quorum = broker::settings_of(listing.definition, policy ? &policy->settings : nullptr).quorum;
-  if (!quorum || quorum->delivery_limit < 0) return {};
-  return quorum->delivery_limit;
+  const std::int64_t limit =
+      broker::settings_of(listing.definition, policy ? &policy->settings : nullptr).delivery_limit;
+  return limit < 0 ? std::nullopt : std::optional(limit);
+}
+
+// In seconds since 1970. Null if the queue is not paused.
+std::optional<std::uint64_t> paused_since(const QueueListing& listing) {
+  if (!listing.definition.is_paused()) return {};
+  return listing.definition.controls->paused_at_s;
 }
 
 // Null if the queue does not deduplicate.
@@ -320,20 +337,32 @@ constexpr QueueColumn kQueueColumns[] = {
     {.spec = "messages_ready_ram",
      .value = breakdown<&broker::MessageBreakdown::ready_in_memory>,
      .source = CellSource::breakdown,
-     .merge = PartitionMerge::sum},
+     .merge = PartitionMerge::sum,
+     .metric = {.family = "queue_metrics", .name = "queue_messages_ready_ram", .help = "Ready messages in memory"}},
     {.spec = "messages_unacknowledged_ram",
      .value = breakdown<&broker::MessageBreakdown::unacked_in_memory>,
      .source = CellSource::breakdown,
-     .merge = PartitionMerge::sum},
+     .merge = PartitionMerge::sum,
+     .metric = {.family = "queue_metrics",
+                .name = "queue_messages_unacked_ram",
+                .help = "Unacknowledged messages in memory"}},
     {.spec = "messages_ram",
      .value = messages_in_memory,
      .source = CellSource::breakdown,
-     .merge = PartitionMerge::sum},
+     .merge = PartitionMerge::sum,
+     .metric = {.family = "queue_metrics", .name = "queue_messages_ram", .help = "Messages in memory"}},
     {.spec = "messages_persistent",
      .value = breakdown<&broker::MessageBreakdown::persistent>,
      .source = CellSource::breakdown,
-     .merge = PartitionMerge::sum},
-    {.spec = "message_bytes", .value = message_bytes, .source = CellSource::breakdown, .merge = PartitionMerge::sum},
+     .merge = PartitionMerge::sum,
+     .metric = {.family = "queue_metrics", .name = "queue_messages_persistent", .help = "Persistent messages"}},
+    {.spec = "message_bytes",
+     .value = message_bytes,
+     .source = CellSource::breakdown,
+     .merge = PartitionMerge::sum,
+     .metric = {.family = "queue_metrics",
+                .name = "queue_messages_bytes",
+                .help = "Total body size of the ready and unacknowledged messages"}},
     {.spec = "message_bytes_ready",
      .value = count<&broker::QueueStats::ready_body_bytes>,
      .merge = PartitionMerge::sum,
@@ -343,8 +372,17 @@ constexpr QueueColumn kQueueColumns[] = {
     {.spec = "message_bytes_unacknowledged",
      .value = breakdown<&broker::MessageBreakdown::unacked_body_bytes>,
      .source = CellSource::breakdown,
-     .merge = PartitionMerge::sum},
-    {.spec = "head_message_timestamp", .value = head_timestamp, .merge = PartitionMerge::minimum},
+     .merge = PartitionMerge::sum,
+     .metric = {.family = "queue_metrics",
+                .name = "queue_messages_unacked_bytes",
+                .help = "Total body size of the unacknowledged messages"}},
+    {.spec = "head_message_timestamp",
+     .value = head_timestamp,
+     .merge = PartitionMerge::minimum,
+     .metric = {.family = "queue_metrics",
+                .name = "queue_head_message_timestamp",
+                .help = "The timestamp property of the first ready message, if it has one",
+                .labels = MetricLabels::minimum}},
     {.spec = "oldest_message_age_s", .value = oldest_age, .merge = PartitionMerge::maximum},
     {.spec = "time_to_empty_s", .value = forecast<&Backlog::time_to_empty_s>, .merge = PartitionMerge::slowest},
     {.spec = "time_to_full_s", .value = forecast<&Backlog::time_to_full_s>, .merge = PartitionMerge::minimum},
@@ -400,24 +438,40 @@ constexpr QueueColumn kQueueColumns[] = {
     {.spec = "messages_paged_out",
      .value = messages_paged_out,
      .source = CellSource::breakdown,
-     .merge = PartitionMerge::sum},
+     .merge = PartitionMerge::sum,
+     .metric = {.family = "queue_metrics",
+                .name = "queue_messages_paged_out",
+                .help = "Messages that are only on disk"}},
     {.spec = "message_bytes_paged_out",
      .value = bytes_of_messages<messages_paged_out>,
      .source = CellSource::breakdown,
-     .merge = PartitionMerge::sum},
+     .merge = PartitionMerge::sum,
+     .metric = {.family = "queue_metrics",
+                .name = "queue_messages_paged_out_bytes",
+                .help = "Estimated body size of the messages that are only on disk"}},
     {.spec = "message_bytes_ram",
      .value = bytes_of_messages<messages_in_memory>,
      .source = CellSource::breakdown,
-     .merge = PartitionMerge::sum},
+     .merge = PartitionMerge::sum,
+     .metric = {.family = "queue_metrics",
+                .name = "queue_messages_ram_bytes",
+                .help = "Estimated body size of the messages in memory"}},
     {.spec = "message_bytes_persistent",
      .value = bytes_of_messages<breakdown<&broker::MessageBreakdown::persistent>>,
      .source = CellSource::breakdown,
-     .merge = PartitionMerge::sum},
+     .merge = PartitionMerge::sum,
+     .metric = {.family = "queue_metrics",
+                .name = "queue_messages_persistent_bytes",
+                .help = "Estimated body size of the persistent messages"}},
     {.spec = unless_empty("leader"), .value = leader_cell, .source = CellSource::catalog},
     {.spec = texts_column(unless_empty("members")), .value = members_cell, .source = CellSource::catalog},
     {.spec = texts_column(unless_empty("online")), .value = online_cell, .source = CellSource::catalog},
     {.spec = unless_null("messages_dlx"), .value = unconfirmed_dead, .merge = PartitionMerge::sum},
     {.spec = unless_null("delivery_limit"), .value = delivery_limit},
+    {.spec = unless_null("delivery_rate"),
+     .value = [](const QueueListing& listing) { return broker::delivery_rate_of(listing.definition); },
+     .source = CellSource::catalog},
+    {.spec = unless_null("paused_since"), .value = paused_since, .source = CellSource::catalog},
     {.spec = unless_null("duplicates_dropped"), .value = deduplication<duplicates_of>},
     {.spec = unless_null("deduplication_keys"), .value = deduplication<keys_of>},
     {.spec = unless_null("deduplication_keys_evicted"), .value = deduplication<evicted_keys_of>},
@@ -430,12 +484,8 @@ constexpr QueueColumn kQueueColumns[] = {
     {.spec = command_only("mirror_pids"), .value = mirrors, .source = CellSource::catalog},
     {.spec = command_only("synchronised_mirror_pids"), .value = in_sync_mirrors, .source = CellSource::catalog},
     {.spec = unless_null("partitions"), .value = partitions, .source = CellSource::catalog},
-    {.spec = unless_null("slave_nodes"),
-     .value = node_names<&broker::QueueDefinition::mirrors>,
-     .source = CellSource::catalog},
-    {.spec = unless_null("synchronised_slave_nodes"),
-     .value = node_names<&broker::QueueDefinition::in_sync>,
-     .source = CellSource::catalog},
+    {.spec = unless_null("slave_nodes"), .value = mirror_nodes, .source = CellSource::catalog},
+    {.spec = unless_null("synchronised_slave_nodes"), .value = in_sync_nodes, .source = CellSource::catalog},
     {.spec = unless_null("retained_nodes"), .value = retained_nodes, .source = CellSource::catalog},
     {.spec = unless_null("copies_wanted"),
      .value = copies_wanted,
@@ -457,16 +507,17 @@ constexpr QueueColumn kQueueColumns[] = {
     {.spec = internal_column(kPartitionWaits), .value = partition_waits},
     {.spec = internal_column(kMemberProgress), .value = member_progress},
     {.spec = internal_column(kCatchUps), .value = catch_ups_cell},
+    {.spec = internal_column(kDeliveryCounts), .value = delivery_counts_cell, .merge = PartitionMerge::sum},
 };
 static_assert(std::size(kQueueColumns) <= limits::kColumnsMax, "a query must be able to name all columns");
 
 // ---- metrics from the table ----
 
-double number_or_zero(const JsonValue& cell) { return cell.is_number() ? cell.to_number<double>() : 0; }
-
 template <std::size_t kRow>
 double cell_as_metric(const QueueListing& listing) {
-  return number_or_zero(kQueueColumns[kRow].value(listing));
+  const JsonValue cell = kQueueColumns[kRow].value(listing);
+  if (cell.is_number()) return cell.template to_number<double>();
+  return kQueueColumns[kRow].metric.labels == MetricLabels::object ? 0 : kNoSample;
 }
 
 // The value of a metric is a plain function, so each row needs one of its own.
@@ -487,7 +538,7 @@ std::vector<Metric> metrics_of_columns() {
                   .name = described.name,
                   .type = described.type,
                   .help = described.help,
-                  .labels = MetricLabels::object,
+                  .labels = described.labels,
                   .source = kValues[row],
                   .total = described.total};
     all.push_back(metric);

@@ -38,8 +38,9 @@ struct ColumnMetric {
   std::string_view name = {};    // empty: the column has no metric
   std::string_view help = {};
   MetricType type = MetricType::gauge;
-  MetricValue<NodeStats> total = nullptr;  // as in Metric; a counter needs it
-  std::string_view second_family = {};     // empty: the metric is in one family only
+  MetricLabels labels = MetricLabels::object;  // with another value, a queue whose cell is null has no sample
+  MetricValue<NodeStats> total = nullptr;      // as in Metric; a counter needs it
+  std::string_view second_family = {};         // empty: the metric is in one family only
   // A scrape has the metrics by ascending rank, and those of equal rank in the order of their rows.
   int rank = std::numeric_limits<int>::max();
 };

@@ -23,6 +23,12 @@ double dead_letters_held(const QueueListing& queue) {
   return queue.stats == nullptr ? kNoSample : static_cast<double>(queue.stats->unconfirmed_dead);
 }
 
+double unsynchronised_mirrors(const QueueListing& queue) {
+  const broker::QueueDefinition& definition = queue.definition;
+  if (definition.has_members()) return 0;
+  return static_cast<double>(definition.mirrors.size() - definition.in_sync.size());
+}
+
 }  // namespace
 
 std::span<const Metric> queue_traffic_metrics() {
@@ -51,6 +57,8 @@ std::span<const Metric> queue_traffic_metrics() {
        object, queue_count<&MessageCounts::publish>, message_counter<&MessageCounts::routed>},
       {"queue_dead_letter_metrics", "queue_dead_letters", gauge,
        "Dead letters that the queue holds until their target queues accept them", object, dead_letters_held},
+      {"queue_member_metrics", "queue_mirrors_unsynchronised", gauge,
+       "Mirrors of a classic queue that are not in sync, and so cannot take over", object, unsynchronised_mirrors},
       {"queue_deduplication_metrics", "queue_duplicates_dropped_total", counter, "Publishes dropped as duplicates",
        object, deduplication_value<duplicates_of>, queue_host_counter<&broker::QueueHostCounts::duplicates>},
       {"queue_deduplication_metrics", "queue_deduplication_keys", gauge, "Deduplication keys that the queue remembers",

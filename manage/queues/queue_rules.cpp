@@ -9,17 +9,18 @@
 #include "broker/catalog/assignment/partitions.hpp"
 #include "broker/definitions/mirror_keys.hpp"
 #include "broker/queue/arguments.hpp"
+#include "broker/queue/control_arguments.hpp"
 #include "broker/queue/deduplication_arguments.hpp"
 #include "broker/queue/storage/contents.hpp"
 #include "manage/core/columns.hpp"
 #include "manage/core/rules.hpp"
+#include "manage/queues/requeue_loops.hpp"
 
 namespace warren::manage {
 namespace {
 
 constexpr std::uint64_t kBacklogMin = 1000;
-constexpr broker::StatsInterval kRecentIntervals = 6;
-constexpr std::uint64_t kLoopRequeuesMin = 10;
+constexpr WallSeconds kPauseReportedAfter_s = 3600;
 constexpr WallSeconds kEvictionsReportedFor_s = 3600;
 
 class QueueRules {
@@ -63,9 +64,9 @@ class QueueRules {
     if (backlog_.is_full && settings_.overflow != broker::Overflow::drop_head)
       add("queue_full", Severity::warning, [&] {
         return Problem{fmt::format("has reached {} and is rejecting new messages.", limit_text()),
-                       {{"Add consumers."}, purge()}};
+                       {backlog_.is_throttled ? end_throttle() : Remedy{"Add consumers."}, raise_limit(), purge()}};
       });
-    if (backlog_.is_retry) return;
+    if (backlog_.is_retry || backlog_.is_throttled) return;
     const broker::Message* next = stats_.consumers == 0 ? examined_.queue.describe().next_message : nullptr;
     if (next != nullptr && next->traits().dead_lettered)
       add("dead_letters_waiting", Severity::notice, [&] {
@@ -81,6 +82,21 @@ class QueueRules {
     if (backlog_.is_growing && !backlog_.is_stalled) add("queue_growing", Severity::warning, [&] { return growing(); });
   }
 
+  // A partitioned queue reports its pause once.
+  void examine_controls() {
+    const WallSeconds paused_s = examined_.now_s - static_cast<WallSeconds>(queue_.controls->paused_at_s);
+    if (queue_.is_paused() && !queue_.is_hidden() && paused_s >= kPauseReportedAfter_s)
+      add("queue_paused", Severity::notice, [&] {
+        return Problem{fmt::format("has been paused for {}.", duration_text(paused_s)), {end_throttle()}};
+      });
+    const bool is_behind = backlog_.growth_per_s > 0 && backlog_.oldest_age_s >= kBacklogPatience_s;
+    if (!queue_.is_paused() && backlog_.is_throttled && is_behind)
+      add("queue_rate_limited", Severity::notice, [&] {
+        return Problem{fmt::format("receives more messages than its rate limit lets it deliver. {}", waiting_text()),
+                       {end_throttle()}};
+      });
+  }
+
   void examine_retention() {
     if (settings_.max_age_ms || settings_.max_length_bytes || stats_.ready == 0) return;
     add("stream_without_retention", Severity::notice, [&] {
@@ -92,17 +108,13 @@ class QueueRules {
   }
 
   void examine_losses() {
-    if (has_requeue_loop())
-      add("requeue_loop", Severity::warning, [&] {
-        return Problem{"is in a redelivery loop: its consumers keep requeuing the same messages.",
-                       {{"Change the consumers to reject messages that they cannot process with requeue=false. Set a "
-                         "dead-letter exchange to keep those messages."}}};
-      });
     const bool drops_head = settings_.overflow == broker::Overflow::drop_head && !settings_.dead_letter;
-    if (drops_head && backlog_.is_full && count_since(kRecentIntervals, &broker::MessageCounts::publish) != 0)
+    if (drops_head && backlog_.is_full && examined_.count_since(kRecentIntervals, &broker::MessageCounts::publish) != 0)
       add("queue_overflowing", Severity::notice, [&] {
-        return Problem{fmt::format("has reached {} and drops the oldest message for each new one.", limit_text()),
-                       {{"Add consumers, raise the limit, or set a dead-letter exchange."}}};
+        return Problem{
+            fmt::format("has reached {} and drops the oldest message for each new one.", limit_text()),
+            {backlog_.is_throttled ? end_throttle() : Remedy{"Add consumers, or set a dead-letter exchange."},
+             raise_limit()}};
       });
     if (broker::has_few_epochs_left(queue_.ref.epoch))
       add("epochs_running_out", Severity::warning, [&] {
@@ -176,6 +188,27 @@ class QueueRules {
         "If the messages are not needed, remove them.", {command("purge_queue")}, "the ready messages of the queue"};
   }
 
+  std::string update_command(const JsonMap& changes) const {
+    return ctl_command({"update_queue", "-p", vhost()}, {queue_.name, to_json(changes)});
+  }
+  // Requires: the queue is paused, or has a rate limit.
+  Remedy end_throttle() const {
+    if (queue_.is_paused()) return {"Resume the queue.", {command("resume_queue")}};
+    const JsonMap changes{{broker::kDeliveryRateArgument, 2 * broker::delivery_rate_of(queue_).value_or(1)}};
+    return {"If the consumers may take more messages, raise the rate limit.", {update_command(changes)}};
+  }
+  Remedy raise_limit() const {
+    JsonMap changes;
+    for (const auto& [name, limit] : {std::pair("x-max-length", settings_.max_length),
+                                      std::pair("x-max-length-bytes", settings_.max_length_bytes)}) {
+      const amqp::Value* argument = queue_.arguments.find(name);
+      if (limit && argument != nullptr && amqp::as_integer(*argument) == limit)
+        changes[name] = 2 * std::min(*limit, INT64_MAX / 2);
+    }
+    if (changes.empty()) return {"Raise the limit in the queue's policy."};
+    return {"Raise the limit.", {update_command(changes)}};
+  }
+
   // Returns why the queue's deduplication settings have no effect. A partitioned queue reports this once.
   std::optional<Problem> deduplication_obstacle() const {
     const auto because = [](std::string_view reason, std::string fix) {
@@ -191,7 +224,7 @@ class QueueRules {
                      "Set x-message-deduplication to true in the queue's policy.");
     if (const auto invalid = broker::check_deduplication_values(queue_.arguments); invalid && !settings_.deduplication)
       return because(fmt::format("its argument {} is invalid: {}", invalid->name, invalid->reason),
-                     "Delete the queue, and declare it again with a valid value.");
+                     "Set a valid value with update_queue.");
     if (!broker::asks_for_deduplication(queue_.arguments, policy)) return {};
     if (!settings_.deduplication)
       return because("streams and partitioned queues do not support deduplication",
@@ -229,8 +262,9 @@ class QueueRules {
   }
 
   Problem growing() const {
-    const bool is_read = stats_.consumers != 0 || count_since(kRecentIntervals, &broker::MessageCounts::get) != 0 ||
-                         count_since(kRecentIntervals, &broker::MessageCounts::get_no_ack) != 0;
+    const bool is_read = stats_.consumers != 0 ||
+                         examined_.count_since(kRecentIntervals, &broker::MessageCounts::get) != 0 ||
+                         examined_.count_since(kRecentIntervals, &broker::MessageCounts::get_no_ack) != 0;
     Problem problem{
         fmt::format("is growing by {:.0f} messages per minute, {}. {}", 60 * backlog_.growth_per_s,
                     is_read ? "because its consumers cannot keep up" : "and has no consumer", waiting_text()),
@@ -238,22 +272,6 @@ class QueueRules {
     if (backlog_.time_to_full_s > 0)
       problem.text += fmt::format(" It will be full in {}.", duration_text(*backlog_.time_to_full_s));
     return problem;
-  }
-
-  // The growth of a counter in the present interval and this many before it. 0 if no history is kept.
-  std::uint64_t count_since(broker::StatsInterval intervals, broker::MessageCounter counter) const {
-    if (examined_.traffic == nullptr || examined_.now == 0) return 0;
-    const broker::Tracked<broker::MessageCounts>& counts = examined_.traffic->counts;
-    return counts.now.*counter - counts.at(examined_.now - intervals).*counter;
-  }
-
-  // A consumer that fails twice also requeues redelivered messages, but each once and all at one time.
-  bool has_requeue_loop() const {
-    const std::uint64_t recent = count_since(1, &broker::MessageCounts::requeued_again);
-    if (recent == 0) return false;
-    const std::uint64_t all = count_since(kRecentIntervals, &broker::MessageCounts::requeued_again);
-    const std::uint64_t messages = stats_.ready + stats_.unacked + count_since(1, &broker::MessageCounts::ack);
-    return all >= kLoopRequeuesMin && (all > recent || recent >= kLoopRequeuesMin * messages);
   }
 
   broker::PolicyDefinition mirror_policy() const {
@@ -325,8 +343,9 @@ void find_queue_problems(const ExaminedQueue& examined, ProblemList& problems) {
   rules.examine_mirrors();
   if (examined.queue.describe().stream_log != nullptr)
     rules.examine_retention();
-  else
+  else if (!is_in_requeue_loop(examined))  // which is then the cause of a backlog; RequeueLoops reports it
     rules.examine_consumers();
+  rules.examine_controls();
   rules.examine_losses();
   rules.examine_policy();
   rules.examine_deduplication();

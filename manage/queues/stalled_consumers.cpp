@@ -31,16 +31,6 @@ bool may_withhold_acks(const Channel& channel, const UnackedDelivery& delivery, 
   return consumer != nullptr && consumer->stream != nullptr && unacked < consumer->prefetch;
 }
 
-// The name that the client has given to its connection, if any, and its addresses.
-std::string name_of(const SessionListing& listing) {
-  constexpr std::size_t kNameBytesMax = 100;
-  const JsonMap cells = select_columns(connection_columns(), {"client_properties"}, listing);
-  const std::string_view given = text_of(map_of(cells, "client_properties"), "connection_name");
-  const std::string& addresses = listing.session.session_state().client.name;
-  return given.empty() ? fmt::format("'{}'", addresses)
-                       : fmt::format("'{}' ({})", given.substr(0, kNameBytesMax), addresses);
-}
-
 }  // namespace
 
 StalledConsumers::Finding* StalledConsumers::finding_of(QueueId queue) {
@@ -78,7 +68,7 @@ void StalledConsumers::add_session(const SessionListing& listing) {
   std::erase_if(held, [](const auto& one) { return one.second.oldest_s < kBacklogPatience_s; });
   if (held.empty()) return;
   const SessionRef& self = listing.session.session_state().self;
-  const std::string name = name_of(listing);
+  const std::string name = connection_label(listing);
   const std::string pid = session_pid(node_name(listing.catalog, self.node), self.id);
   for (const auto& [queue, holder] : held)
     add_holder(queue, {name, pid, holder.messages, holder.oldest_s, listing.session.session_state().client.name});

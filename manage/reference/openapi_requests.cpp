@@ -47,6 +47,7 @@ constexpr SharedParameter kSharedParameters[] = {
      "with node_stats_incr: adds node resource samples covering this many seconds", kSampleSeconds},
     {"node_stats_incr", ValueType::integer, "the sampling interval, in seconds", kSampleSeconds},
     {"x-vhost", ValueType::text, "only objects in this virtual host", {}, "header"},
+    {"if-none-match", ValueType::text, "*: fail with status 412 if the object already exists", {}, "header"},
     {"x-reason", ValueType::text, "the reason to report to the clients", {}, "header"},
 };
 
@@ -79,6 +80,7 @@ std::vector<std::string> shared_parameter_names(const Route& route) {
   const bool has_vhosts = std::ranges::count(operation.columns, "vhost", &ColumnSpec::field) != 0;
   if (is_list && has_vhosts && route.path.find("{vhost}") == std::string_view::npos) names.emplace_back("x-vhost");
   if (std::ranges::count(operation.arguments, "reason", &Argument::name) != 0) names.emplace_back("x-reason");
+  if (route.method == "PUT" && route.exists != nullptr) names.emplace_back("if-none-match");
   return names;
 }
 

@@ -124,6 +124,7 @@ JsonMap openapi_responses(const Route& route) {
   if (can_be_locked(route)) responses["405"] = component_link("responses", "Locked");
   if (std::ranges::count(route.operation->options, "expected_md5", &Option::name) != 0)
     responses["409"] = component_link("responses", "Conflict");
+  if (route.method == "PUT" && route.exists != nullptr) responses["412"] = component_link("responses", "Exists");
   const bool is_check = body_form(route) == BodyForm::health;
   responses["503"] = component_link("responses", is_check ? "CheckFailed" : "Unavailable");
   responses["default"] = component_link("responses", "OtherError");
@@ -138,6 +139,7 @@ JsonMap openapi_shared_responses() {
           {"NotFound", response_with_body("An object named in the path does not exist", error)},
           {"Locked", response_with_body("The node's configuration forbids this change over HTTP", error)},
           {"Conflict", response_with_body("The value has changed since the client read it", error)},
+          {"Exists", response_with_body("The object exists, and the request has the header If-None-Match: *", error)},
           {"TooManyLogins", response_with_body("Too many failed login attempts from this address", error)},
           {"Unavailable", response_with_body("The request may succeed later, or on another node", error)},
           {"CheckFailed", response_with_body("The health check failed", component_link("schemas", "Health"))},

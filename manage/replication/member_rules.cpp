@@ -36,6 +36,23 @@ class MemberRules {
   MemberRules(const broker::Catalog& catalog, const broker::QueueDefinition& queue, ProblemList& problems)
       : catalog_(catalog), queue_(queue), problems_(problems) {}
 
+  // Requires: the queue is a classic one.
+  void examine_promotion() {
+    const auto is_reachable = [this](NodeId node) { return catalog_.node_reachable(node); };
+    if (catalog_.node_running(queue_.owner) || !queue_.in_sync.empty()) return;
+    if (std::ranges::none_of(queue_.mirrors, is_reachable)) return;
+    add("mirror_not_promoted", Severity::critical, [&] {
+      const std::string owner(node_name(catalog_, queue_.owner));
+      return Problem{fmt::format("is unavailable: its node {} is down, and none of its mirrors is in sync. A mirror "
+                                 "would have taken over with the policy key ha-promote-on-failure set to always.",
+                                 owner),
+                     {{"Start that node. The queue then returns with all its persistent messages."},
+                      {"If it will never return, remove it. A mirror then takes over.",
+                       {ctl_command({"forget_cluster_node", "--accept-loss"}, {owner})},
+                       "the messages that the mirror lacks, and that node's queues without mirrors"}}};
+    });
+  }
+
   void examine_seats() {
     if (queue_.group->vacant_seats == 0) return;
     add("vacant_seats", Severity::warning, [&] {
@@ -109,16 +126,18 @@ class MemberRules {
 }  // namespace
 
 void MemberOutages::examine(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
-  if (!queue.has_members()) return;
   const auto count = [&](Kind kind, const std::vector<std::string_view>& nodes) {
     Affected& affected = by_cause_[{kind, fmt::format("{}", fmt::join(nodes, ", "))}];
-    if (affected.queues == 0) {
-      affected.first_subject = subject_of(catalog, queue);
-      affected.first = object_of(catalog, queue);
-    }
-    affected.has_other_queues |= object_of(catalog, queue) != affected.first;
-    ++affected.queues;
+    if (affected.queues++ == 0) affected.first_subject = subject_of(catalog, queue);
+    add_linked_object(affected.objects, object_of(catalog, queue));
   };
+  if (!queue.has_members()) {
+    std::vector<std::string_view> names;
+    for (const NodeId node : irreplaceable_replicas(catalog, queue)) names.push_back(node_name(catalog, node));
+    std::ranges::sort(names);
+    if (!names.empty()) count(Kind::without_majority, names);
+    return;
+  }
   const AbsentCopies absent = absent_copies(catalog, queue);
   if (broker::are_members_suspended(catalog))
     count(Kind::suspended, {});
@@ -131,9 +150,8 @@ void MemberOutages::examine(const broker::Catalog& catalog, const broker::QueueD
 Problem MemberOutages::describe(Kind kind, const std::string& nodes, const Affected& affected) {
   const bool is_one = affected.queues == 1;
   const std::string subject = is_one ? affected.first_subject : fmt::format("{} queues", affected.queues);
-  Problem problem{{}, {}, affected.has_other_queues ? "" : affected.first.vhost};
-  // A problem of several queues is shown to all users, so it must not name any of them.
-  if (!affected.has_other_queues) problem.objects.push_back(affected.first);
+  // A problem of several queues is shown to all users, so its text must not name any of them.
+  Problem problem{{}, {}, affected.objects.size() == 1 ? affected.objects.front().vhost : "", false, affected.objects};
   switch (kind) {
     case Kind::suspended:
       problem.text =
@@ -169,8 +187,8 @@ void MemberOutages::report(ProblemList& problems) const {
 
 void find_member_problems(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
                           std::size_t target_group_size, ProblemList& problems) {
-  if (!queue.has_members()) return;
   MemberRules rules(catalog, queue, problems);
+  if (!queue.has_members()) return rules.examine_promotion();
   rules.examine_seats();
   rules.examine_size(target_group_size);
 }

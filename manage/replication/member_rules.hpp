@@ -1,4 +1,4 @@
-// Problems that many queues with members have for the same reason.
+// Problems that many replicated queues have for the same reason.
 #pragma once
 
 #include <cstddef>
@@ -6,6 +6,7 @@
 #include <map>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "broker/catalog/catalog.hpp"
 #include "manage/core/problem.hpp"
@@ -24,8 +25,7 @@ class MemberOutages {
   struct Affected {
     std::size_t queues = 0;
     std::string first_subject;
-    ProblemObject first;
-    bool has_other_queues = false;  // beside `first` and its partitions
+    std::vector<ProblemObject> objects;  // see add_linked_object()
   };
 
   static Problem describe(Kind kind, const std::string& nodes, const Affected& affected);

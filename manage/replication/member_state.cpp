@@ -7,15 +7,44 @@
 #include "manage/core/columns.hpp"
 
 namespace warren::manage {
+namespace {
 
-std::vector<QueueId> queues_with_members(const broker::Catalog& catalog) {
+template <class IsWanted>
+std::vector<QueueId> queues_that(const broker::Catalog& catalog, const IsWanted& is_wanted) {
   std::vector<QueueId> ids;
   catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
     catalog.for_each_queue_and_partition(vhost.id, [&](const broker::QueueDefinition& queue) {
-      if (queue.has_members()) ids.push_back(queue.ref.id);
+      if (is_wanted(queue)) ids.push_back(queue.ref.id);
     });
   });
   return ids;
+}
+
+}  // namespace
+
+std::vector<QueueId> queues_with_members(const broker::Catalog& catalog) {
+  return queues_that(catalog, [](const broker::QueueDefinition& queue) { return queue.has_members(); });
+}
+
+std::vector<QueueId> replicated_queues(const broker::Catalog& catalog) {
+  return queues_that(
+      catalog, [](const broker::QueueDefinition& queue) { return queue.has_members() || !queue.mirrors.empty(); });
+}
+
+std::vector<NodeId> irreplaceable_replicas(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
+  const bool has_majority = catalog.standing().reported != broker::Situation::minority;
+  if (has_majority || queue.has_members() || queue.in_sync.empty()) return {};
+  std::vector<NodeId> nodes = queue.in_sync;
+  nodes.push_back(queue.owner);
+  std::erase_if(nodes, [&](NodeId node) { return catalog.node_reachable(node); });
+  return nodes;
+}
+
+std::vector<NodeId> mirrors_shown_in_sync(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
+  const std::vector<NodeId> absent = irreplaceable_replicas(catalog, queue);
+  std::vector<NodeId> nodes = queue.in_sync;
+  std::erase_if(nodes, [&](NodeId node) { return contains(absent, node); });
+  return nodes;
 }
 
 std::string queue_phrase(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {

@@ -14,6 +14,15 @@ namespace warren::manage {
 // The queues with members of all vhosts, with partitions and the queues of delayed exchanges.
 std::vector<QueueId> queues_with_members(const broker::Catalog& catalog);
 
+// The same, and the classic queues with mirrors.
+std::vector<QueueId> replicated_queues(const broker::Catalog& catalog);
+
+// Returns the owner and in-sync mirrors of a classic queue that this node can neither reach nor replace, because it has
+// no majority. Unless there are none, the queue can neither confirm nor deliver.
+std::vector<NodeId> irreplaceable_replicas(const broker::Catalog& catalog, const broker::QueueDefinition& queue);
+// Returns the in-sync mirrors, without irreplaceable_replicas().
+std::vector<NodeId> mirrors_shown_in_sync(const broker::Catalog& catalog, const broker::QueueDefinition& queue);
+
 // "queue 'q' in vhost '/'", "partition 3 of queue ..." or "delayed exchange ...".
 std::string queue_phrase(const broker::Catalog& catalog, const broker::QueueDefinition& queue);
 // For a row: "q", "q (partition 3)" or "q (delayed exchange)".

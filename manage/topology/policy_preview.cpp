@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <memory>
 #include <utility>
@@ -11,10 +12,9 @@
 #include "base/text/words.hpp"
 #include "broker/catalog/assignment/mirror_spec.hpp"
 #include "broker/catalog/assignment/partitions.hpp"
-#include "broker/catalog/checks.hpp"
-#include "broker/queue/arguments.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "manage/core/catalog_scan.hpp"
+#include "manage/queues/settings_change.hpp"
 #include "manage/topology/policy_rows.hpp"
 
 namespace warren::manage {
@@ -22,7 +22,6 @@ namespace {
 
 using broker::PolicyList;
 using broker::QueueDefinition;
-using broker::QueueSettings;
 using PolicyPtr = PolicyList::EffectivePolicyPtr;
 
 // What the change does to one object.
@@ -32,56 +31,12 @@ struct Effect {
   bool is_queue = true;
   PolicyPtr before;
   PolicyPtr after;
-  bool is_partitioned = false;
   std::string ignored_policy = {};
   std::string ignored_key = {};
   std::size_t replicas_lost = 0;
   std::vector<std::string> harms = {};  // phrases
-  // If the queue has messages, these settings may remove some.
-  std::optional<QueueSettings> stricter = {};
-  QueueSettings former = {};
+  SettingsChange settings = {};
 };
-
-// ---- messages ----
-
-bool is_lower(const std::optional<std::int64_t>& after, const std::optional<std::int64_t>& before) {
-  return after && (!before || *after < *before);
-}
-
-bool drops_head(const QueueSettings& settings) {
-  return settings.overflow == broker::Overflow::drop_head && (settings.max_length || settings.max_length_bytes);
-}
-
-bool may_remove_messages(const QueueSettings& before, const QueueSettings& after) {
-  const bool is_shorter = is_lower(after.max_length, before.max_length) ||
-                          is_lower(after.max_length_bytes, before.max_length_bytes) || !drops_head(before);
-  return (drops_head(after) && is_shorter && !after.dead_letter) || is_lower(after.expires_ms, before.expires_ms) ||
-         is_lower(after.max_age_ms, before.max_age_ms);
-}
-
-// `length`: the queue's row in a listing; null if its node has not answered.
-void add_message_harms(Effect& effect, const JsonMap* length) {
-  const QueueSettings& after = *effect.stricter;
-  if (length == nullptr) return effect.harms.push_back("may lose messages; its length is unknown");
-  const std::int64_t ready = integer_of(*length, "messages_ready").value_or(0);
-  const std::int64_t bytes = integer_of(*length, "message_bytes_ready").value_or(0);
-  if (ready == 0) return;
-  const std::string messages = counted(static_cast<std::uint64_t>(ready), "message");
-  if (drops_head(after) && !after.dead_letter) {
-    if (effect.is_partitioned && ready > after.max_length.value_or(ready))
-      effect.harms.emplace_back("may lose messages because of max-length");
-    else if (ready > after.max_length.value_or(ready))
-      effect.harms.push_back(
-          fmt::format("loses {} of its {} because of max-length", ready - *after.max_length, messages));
-    else if (bytes > after.max_length_bytes.value_or(bytes))
-      effect.harms.push_back(fmt::format("loses some of its {} because of max-length-bytes", messages));
-  }
-  if (is_lower(after.max_age_ms, effect.former.max_age_ms))
-    effect.harms.push_back(fmt::format("may lose some of its {} because of max-age", messages));
-  if (is_lower(after.expires_ms, effect.former.expires_ms))
-    effect.harms.push_back(
-        fmt::format("is deleted with its {} if it is unused for {} ms", messages, *after.expires_ms));
-}
 
 // ---- replicas ----
 
@@ -101,25 +56,6 @@ std::size_t count_lost_replicas(const QueueDefinition& queue, const broker::Mirr
 
 // ---- one object ----
 
-bool has_destination(const broker::DeadLetterTarget& target, const QueueDefinition& queue,
-                     const broker::Catalog& catalog) {
-  const broker::Exchange* exchange = catalog.find_exchange(queue.vhost, target.exchange);
-  if (exchange == nullptr) return false;
-  if (exchange->is_default())
-    return !target.routing_key || catalog.find_queue(queue.vhost, *target.routing_key) != nullptr;
-  const bool has_bindings = broker::check_exchange_unused(*exchange, {}).has_value();
-  return has_bindings || catalog.alternate_of(*exchange) != nullptr;
-}
-
-// A dead letter exchange that routes nowhere keeps no message, and so counts as none.
-QueueSettings settings_under(const QueueDefinition& queue, const PolicyPtr& policy, const broker::Catalog& catalog) {
-  QueueSettings settings = broker::settings_of(queue, policy == nullptr ? nullptr : &policy->settings);
-  if (settings.dead_letter && !settings.dead_letter->is_mandatory &&
-      !has_destination(*settings.dead_letter, queue, catalog))
-    settings.dead_letter.reset();
-  return settings;
-}
-
 // `next`: the queue after the change.
 void compare_queues(const QueueDefinition& queue, const QueueDefinition& next, const broker::Catalog& catalog,
                     Effect& effect) {
@@ -128,14 +64,8 @@ void compare_queues(const QueueDefinition& queue, const QueueDefinition& next, c
     broker::for_each_partition(
         catalog, queue, [&](const QueueDefinition& one) { effect.replicas_lost += count_lost_replicas(one, wanted); });
   if (effect.replicas_lost != 0) effect.harms.push_back("loses " + counted(effect.replicas_lost, "mirror"));
-  effect.former = settings_under(queue, effect.before, catalog);
-  const QueueSettings after = settings_under(next, effect.after, catalog);
-  if (effect.former.dead_letter && !after.dead_letter)
-    effect.harms.emplace_back("loses its dead letter exchange, and drops rejected and expired messages");
-  if (effect.former.overflow != broker::Overflow::drop_head && drops_head(after))
-    effect.harms.emplace_back("drops its oldest messages when it is full, instead of rejecting new ones");
-  effect.is_partitioned = queue.is_partition();
-  if (may_remove_messages(effect.former, after)) effect.stricter = after;
+  effect.settings = settings_change(queue, effect.before, next, effect.after, catalog);
+  std::ranges::move(effect.settings.lost_protections(), std::back_inserter(effect.harms));
 }
 
 // Requires: the policy's pattern matches the queue.
@@ -151,13 +81,8 @@ void note_if_ignored(const broker::PolicyDefinition& policy, const QueueDefiniti
   const bool lacks_dead_letters = policy.definition.find("dead-letter-exchange") != nullptr &&
                                   queue.type != broker::QueueType::stream &&
                                   !settings_under(queue, effect.after, catalog).dead_letter;
-  if (lacks_dead_letters && !effect.former.dead_letter)
+  if (lacks_dead_letters && !settings_under(queue, effect.before, catalog).dead_letter)
     effect.harms.emplace_back("gets no dead letter exchange, and drops rejected and expired messages");
-}
-
-const amqp::Value* alternate_under(const broker::ExchangeDefinition& exchange, const PolicyPtr& policy) {
-  const amqp::Value* own = exchange.arguments.find(broker::kAlternateExchangeKey);
-  return own != nullptr || policy == nullptr ? own : policy->settings.find(broker::kAlternateExchangeKey);
 }
 
 bool is_federated(const PolicyPtr& policy) {
@@ -219,7 +144,7 @@ RequestStep finish_with_lengths(std::shared_ptr<std::vector<Effect>> effects, br
     std::ranges::sort(*effects, {}, &Effect::name);
     JsonList rows;
     for (Effect& effect : *effects) {
-      if (effect.stricter) add_message_harms(effect, by_name[effect.name]);
+      std::ranges::move(effect.settings.lost_messages(by_name[effect.name]), std::back_inserter(effect.harms));
       rows.emplace_back(row_of(effect, kind));
     }
     return JsonValue(std::move(rows));
@@ -228,9 +153,9 @@ RequestStep finish_with_lengths(std::shared_ptr<std::vector<Effect>> effects, br
 
 // Asks the owners for the lengths of their queues only if a limit becomes stricter.
 RequestStep finish(std::shared_ptr<std::vector<Effect>> effects, broker::PolicyKind kind, const std::string& vhost) {
-  if (std::ranges::none_of(*effects, [](const Effect& effect) { return effect.stricter.has_value(); }))
+  if (std::ranges::none_of(*effects, [](const Effect& effect) { return effect.settings.may_lose_messages(); }))
     return finish_with_lengths(std::move(effects), kind, {});
-  return ShardQueryStep{.query = {QueryKind::queues, vhost, {"name", "messages_ready", "message_bytes_ready"}},
+  return ShardQueryStep{.query = contents_query(vhost),
                         .next_step = [effects, kind](Rows lengths, const JsonMap&, const AdminContext&) {
                           return finish_with_lengths(effects, kind, std::move(lengths));
                         }};
@@ -272,6 +197,11 @@ class ChangedPolicies {
 
 }  // namespace
 
+const amqp::Value* alternate_under(const broker::ExchangeDefinition& exchange, const PolicyPtr& policy) {
+  const amqp::Value* own = exchange.arguments.find(broker::kAlternateExchangeKey);
+  return own != nullptr || policy == nullptr ? own : policy->settings.find(broker::kAlternateExchangeKey);
+}
+
 RequestStep preview_policy_change(const PolicyChange& change, const AdminContext& context) {
   const std::string vhost = context.catalog.vhost(change.vhost)->name;
   const auto next = std::make_shared<ChangedPolicies>(change, context.catalog);
@@ -282,7 +212,6 @@ RequestStep preview_policy_change(const PolicyChange& change, const AdminContext
     Effect effect{queue.name, std::string(broker::queue_type_name(queue.type)), true,
                   now.catalog.policy_of(queue.ref.id), next->effective_for(PolicyList::target_of(queue))};
     const bool is_changed = !is_same_policy(effect.before, effect.after);
-    effect.former = settings_under(queue, effect.before, now.catalog);
     if (is_changed) compare_queues(queue, queue, now.catalog, effect);
     if (const broker::PolicyDefinition* policy = next->new_policy_for(queue.name))
       note_if_ignored(*policy, queue, now.catalog, effect);

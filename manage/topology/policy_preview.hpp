@@ -31,4 +31,8 @@ RequestStep preview_policy_change(const PolicyChange& change, const AdminContext
 RequestStep preview_conversion(const broker::QueueDefinition& queue, broker::QueueType type,
                                const AdminContext& context);
 
+// Returns the alternate exchange that the exchange has under a policy, which may be null. Null: it has none.
+const amqp::Value* alternate_under(const broker::ExchangeDefinition& exchange,
+                                   const broker::PolicyList::EffectivePolicyPtr& policy);
+
 }  // namespace warren::manage

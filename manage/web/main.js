@@ -1,9 +1,9 @@
 // The frame around the pages: login, navigation, theme and keys. Addresses are those of RabbitMQ's interface.
 import m from "mithril";
-import { button, hasLongAction, noticesView } from "./lib/actions.js";
-import { address, remember, segments, setting } from "./lib/address.js";
+import { agrees, button, hasLongAction, noticesView } from "./lib/actions.js";
+import { address, remember, segments, setting, withSettings } from "./lib/address.js";
 import { ApiError, logIn, send } from "./lib/api.js";
-import { text } from "./lib/format.js";
+import { nameText, text } from "./lib/format.js";
 import { form, input } from "./lib/forms.js";
 import { beginSignOn, finishSignOn, forgetTokens, loginOffer, signOff } from "./lib/sign_on.js";
 import { hasTag, loadLogin, reasonOf, refresh, refreshIfWatched, showLoginForm, state } from "./lib/state.js";
@@ -27,24 +27,25 @@ import { userPage, usersPage } from "./pages/users.js";
 import { vhostPage, vhostsPage } from "./pages/vhosts.js";
 
 /**
- * A section without a label is not in the menu.
- * @type {{path: string, label: string, key: string, list(): Page, one?(...names: string[]): Page, tag?: string, needsRegistry?: boolean}[]}
+ * A section without a label is not in the menu. `namesVhost`: the first name in the address of an object is its vhost.
+ * @type {{path: string, label: string, key: string, list(): Page, one?(...names: string[]): Page, tag?: string, needsRegistry?: boolean,
+ *   namesVhost?: boolean}[]}
  */
 const SECTIONS = [
   { path: "", label: "Overview", key: "o", list: overviewPage },
-  { path: "queues", label: "Queues", key: "q", list: queuesPage, one: queuePage },
-  { path: "exchanges", label: "Exchanges", key: "e", list: exchangesPage, one: exchangePage },
+  { path: "queues", label: "Queues", key: "q", list: queuesPage, one: queuePage, namesVhost: true },
+  { path: "exchanges", label: "Exchanges", key: "e", list: exchangesPage, one: exchangePage, namesVhost: true },
   { path: "connections", label: "Connections", key: "c", list: connectionsPage, one: connectionPage },
   { path: "channels", label: "Channels", key: "h", list: channelsPage, one: channelPage },
   { path: "consumers", label: "Consumers", key: "s", list: consumersPage },
-  { path: "services", label: "Services", key: "r", list: servicesPage, one: servicePage, needsRegistry: true },
-  { path: "configs", label: "Configs", key: "f", list: configsPage, one: configPage, needsRegistry: true },
+  { path: "services", label: "Services", key: "r", list: servicesPage, one: servicePage, namesVhost: true, needsRegistry: true },
+  { path: "configs", label: "Configs", key: "f", list: configsPage, one: configPage, namesVhost: true, needsRegistry: true },
   { path: "cluster", label: "Cluster", key: "l", list: clusterPage, tag: "monitoring" },
   { path: "nodes", label: "Nodes", key: "n", list: nodesPage, one: nodePage, tag: "monitoring" },
   { path: "shovels", label: "Shovels", key: "w", list: linksPage, tag: "monitoring" },
   { path: "policies", label: "Policies", key: "p", list: policiesPage, tag: "policymaker" },
   { path: "users", label: "Users", key: "u", list: usersPage, one: userPage, tag: "administrator" },
-  { path: "vhosts", label: "Virtual hosts", key: "v", list: vhostsPage, one: vhostPage, tag: "administrator" },
+  { path: "vhosts", label: "Virtual hosts", key: "v", list: vhostsPage, one: vhostPage, namesVhost: true, tag: "administrator" },
   { path: "definitions", label: "Definitions", key: "d", list: definitionsPage, tag: "administrator" },
   { path: "backups", label: "Backups", key: "b", list: backupsPage, tag: "administrator" },
   { path: "account", label: "", key: "a", list: accountPage },
@@ -62,10 +63,13 @@ const permitted = () => SECTIONS.filter((section) => (!section.tag || hasTag(sec
 
 function navigate() {
   if (!state.login) return;
-  state.vhost = setting("vhost");
   const [first, ...names] = segments();
   current = permitted().find((section) => section.path === first) ?? SECTIONS[0];
-  const page = current.one?.length === names.length ? current.one(...names) : current.list();
+  const isObject = current.one?.length === names.length;
+  // A link may lead to an object of another vhost. The selector must not name a vhost that the page does not act on.
+  if (isObject && current.namesVhost && setting("vhost")) remember({ vhost: names[0] });
+  state.vhost = setting("vhost");
+  const page = isObject && current.one ? current.one(...names) : current.list();
   Object.assign(state, { page, isLoaded: false, error: "", unanswered: "" });
   document.title = `${text(page.title)} · ${text(state.login.cluster_name)} · Warren`;
   isMenuOpen = false;
@@ -73,6 +77,38 @@ function navigate() {
   scrollTo(0, 0);
   refresh();
   m.redraw();
+}
+
+const mayLeave = () => !state.page?.hasDraft?.() || agrees("Leave this page, and discard your unsaved changes?");
+
+/** @param {HashChangeEvent} event */
+function onAddressChange({ oldURL, newURL }) {
+  const isAnotherPage = !isSamePage(oldURL, newURL);
+  if (isAnotherPage && mayLeave()) return navigate();
+  if (isAnotherPage) history.replaceState(null, "", oldURL);
+  m.redraw();
+}
+
+/**
+ * The page of an object changes to the object of that name in the selected vhost. That of a client changes to the list.
+ * @param {string} vhost empty: all
+ */
+function selectVhost(vhost) {
+  const [first, ...names] = segments();
+  const isObject = vhost !== "" && current.one?.length === names.length;
+  if (isObject && current.namesVhost && names[0] !== vhost) {
+    location.hash = withSettings(address(first, vhost, ...names.slice(1)), { vhost, tab: setting("tab") });
+  } else if (isObject && ["connections", "channels"].includes(first)) {
+    location.hash = withSettings(address(first), { vhost });
+  } else if (state.page?.isEditing?.()) {
+    // The edited object may belong to the former vhost.
+    remember({ vhost });
+    navigate();
+  } else {
+    state.vhost = vhost;
+    remember({ vhost });
+    refresh();
+  }
 }
 
 async function enter() {
@@ -97,6 +133,7 @@ async function resume() {
 }
 
 async function logOut() {
+  if (!mayLeave()) return;
   await send("DELETE", "web-login").catch((error) => (error instanceof ApiError && error.status === 401) || Promise.reject(error));
   signOff();
   showLoginForm("");
@@ -139,14 +176,9 @@ function loginView() {
 }
 
 function sidebar() {
-  /** @param {{target: HTMLSelectElement}} event */
-  function onchange(event) {
-    state.vhost = event.target.value;
-    remember({ vhost: state.vhost });
-    refresh();
-  }
+  const onchange = (/** @type {{target: HTMLSelectElement}} */ event) => selectVhost(event.target.value);
   const options = [...new Set(["", ...state.vhosts, state.vhost])]
-    .map((value) => m("option", { value, selected: value === state.vhost }, text(value || "All vhosts")));
+    .map((value) => m("option", { value, selected: value === state.vhost }, nameText(value || "All vhosts")));
   /** @param {KeyboardEvent} event */
   const onkeydown = (event) => void (event.key === "Escape" && (isMenuOpen = false));
   return m("header", { class: isMenuOpen ? "open" : "", onkeydown },
@@ -156,7 +188,7 @@ function sidebar() {
     m("nav", { onclick: () => void (isMenuOpen = false) }, permitted().filter((section) => section.label).map((section) =>
       m("a", { href: address(section.path), "aria-current": section === current ? "page" : "false" }, section.label, m("kbd[aria-hidden=true]", `g ${section.key}`)))),
     m(".settings",
-      m("select[aria-label=Virtual host]", { onchange }, options),
+      m("select[aria-label=Virtual host]", { onchange, value: state.vhost }, options),
       m("button", { onclick: toggleTheme }, "Theme"),
       button("Log out", logOut)));
 }
@@ -184,7 +216,7 @@ function pageView(page) {
   return m("main[tabindex=-1]", { key: visits, oncreate, "aria-busy": `${!state.isLoaded}` },
     identityView(),
     m("h1", name(page.title)),
-    m(".banners[role=alert]", error && m("p.banner", text(error), state.error && state.isLoaded && " The data below may be out of date."),
+    m(".banners[role=alert]", error && m("p.banner", text(error), state.error && state.isLoaded && " The data may be out of date."),
       state.login && troubleView(state.login, state.unanswered, current.path === "cluster")),
     // A problem may be the reason why the page cannot be loaded.
     state.isLoaded ? page.view() : state.error && page.problems?.view());
@@ -193,9 +225,9 @@ function pageView(page) {
 const view = () => [state.page ? m(".frame", sidebar(), [pageView(state.page)]) : loginView(), noticesView()];
 
 document.documentElement.dataset.theme = localStorage.getItem(THEME) ?? (matchMedia("(prefers-color-scheme: dark)").matches ? "dark" : "light");
-addEventListener("hashchange", ({ oldURL, newURL }) => (isSamePage(oldURL, newURL) ? m.redraw() : navigate()));
+addEventListener("hashchange", onAddressChange);
 addEventListener("keydown", onKey);
 addEventListener("visibilitychange", refreshIfWatched);
-addEventListener("beforeunload", (event) => void (hasLongAction() && event.preventDefault()));
+addEventListener("beforeunload", (event) => void ((hasLongAction() || state.page?.hasDraft?.()) && event.preventDefault()));
 m.mount(document.body, { view });
 resume();

@@ -31,7 +31,11 @@ declare class Chart {
 }
 
 /** load() runs before the first view(), and then periodically. `problems`: those of the page's object, shown if load() fails. */
-interface Page { title: string; load(): Promise<unknown>; view(): View; problems?: { view(): View } }
+interface Page {
+  title: string; load(): Promise<unknown>; view(): View; problems?: { view(): View };
+  /** Whether leaving the page would discard what the user has written. */ hasDraft?(): boolean;
+  /** Whether a form of this list is filled with one of its objects. */ isEditing?(): boolean;
+}
 /**
  * `title`: empty for a column of controls, whose `heading` may be one, too. `sort`: the field by which it is sorted.
  * `optional`: hidden on narrow screens. `hidden`: until the user chooses it. `descending`: its first order; the default for numbers.
@@ -40,12 +44,16 @@ interface Column<Row> {
   title: string; cell(row: Row): View; heading?(): View; sort?: string;
   numeric?: boolean; descending?: boolean; optional?: boolean; hidden?: boolean;
 }
-interface Series { label: string; current: number; points: { x: number; y: number }[] }
+interface Point { x: number; y: number }
+/** `current`: undefined if it is unknown. */
+interface Series { label: string; current: number | undefined; points: Point[] }
 /** Without a total it shows only that the work goes on. */
 interface Progress { text: string; done?: number; total?: number }
 type Report = (progress: Progress) => void;
 /** Returns the notice for the user. */
 type Action = (report: Report) => Promise<string | void>;
+/** A function can look up what an action would affect at the moment of the click. */
+type Question = string | (() => Promise<string>);
 type Table = Record<string, unknown>;
 type Fields = Record<string, string>;
 
@@ -70,14 +78,16 @@ interface Queue extends Declared, Depth {
   message_bytes?: number; consumer_capacity?: number; copies_wanted?: number; copies_missing?: number;
   oldest_message_age_s?: number | null; time_to_empty_s?: number | null; time_to_full_s?: number | null;
   messages_dlx?: number; duplicates_dropped?: number; deduplication_keys?: number; deduplication_keys_evicted?: number;
+  delivery_limit?: number; delivery_rate?: number; paused_since?: number;
 }
+interface UpdateReport { message: string; warnings: string[]; queues: {name: string; loss: string}[] }
 interface Unacked { age_ms: number; delivery_tag: number; consumer_tag: string; channel_name: string; connection_name: string; user: string }
 interface QueueMember { node: string; role: string; membership: string; state: string; partition?: number }
 /** Where a queue or a partition is. `has_leader`: its replicas are called leader and followers, not owner and mirrors. */
 interface Place { has_leader?: boolean; node: string; mirrors: string[]; synchronised_mirrors: string[] }
 interface Partition extends Place {
   partition: number; slots: string; slot_count: number;
-  state: string; messages?: number; publish_rate?: number; deliver_rate?: number; consumer?: string; waits_for: string;
+  state: string; messages?: number; publish_rate?: number; deliver_rate?: number; consumer?: string | null; waits_for: string | null;
 }
 interface Binding {
   source: string; destination: string; destination_type: "queue" | "exchange"; routing_key: string; arguments: Table;
@@ -117,6 +127,7 @@ interface User { name: string; tags: string[] }
 interface Login extends User {
   permissions: { vhost: string; configure: boolean; read: boolean }[]; cluster_name: string; node: string; version: string; has_registry: boolean;
   nodes?: NodeState[]; has_majority?: boolean; has_local_password?: boolean; // a node of an older version has none of these
+  has_disc_node?: boolean; is_decommissioned?: boolean;
 }
 interface LoginOffer { has_sign_on: boolean; has_password_form: boolean }
 interface SignOnTokens { access_token: string; refresh_token?: string; expires_in?: number; logout_url?: string; renewAtMs?: number }
@@ -126,22 +137,25 @@ interface KnownKey { name: string; meaning: string; value: "integer" | "text" | 
 interface TopicPermission { vhost: string; exchange: string; write: string; read: string }
 interface Permission { user: string; vhost: string; configure: string; write: string; read: string }
 interface Policy extends Named { pattern: string; "apply-to": string; priority: number; definition: Table }
+interface PolicyEffect {
+  kind: "queue" | "exchange"; name: string; type: string; change: "gains" | "switches" | "loses" | "ignores" | "updated" | "unchanged";
+  policy_before: string | null; policy_after: string | null; ignored_key: string | null; harm: string;
+}
 interface Message {
   exchange: string; routing_key: string; redelivered: boolean; properties: Table & { headers?: Table }; payload: string;
-  payload_bytes: number; payload_encoding: string; offset?: number; arrived_ms?: number; due_at_ms?: number;
+  payload_bytes: number; payload_encoding: string; offset?: number; arrived_ms?: number; due_at_ms?: number; cursor: string;
 }
 interface Service extends Named { group: string; instances: number; healthy: number; ephemeral: boolean }
 interface Instance { ip: string; port: number; cluster: string; weight: number; enabled: boolean; healthy: boolean; metadata: Table }
 interface ConfigRow extends Named { group: string; type: string; bytes: number; md5: string; modified: string }
 interface Config extends ConfigRow { content: string }
 interface HistoryEntry { entry: number; edit: "created" | "changed" | "removed"; time: string; user: string; address: string }
-interface Job { id: number; state: string; total: number; scanned: number; message: string }
+interface Job { id: number; state: string; total: number; scanned: number; done: number; dry_run: boolean; message: string }
 interface Backup {
-  node: string; path: string; kind: "cluster" | "node" | null; state: "complete" | "incomplete"; created_at: string | null; age_s: number | null;
-  bytes: number; restore_command: string | null; restore_queue_command: string | null;
+  node: string; path: string; kind: "cluster" | "node" | null; state: "complete" | "incomplete" | "unusable"; error?: string | null;
+  created_at: string | null; age_s: number | null; bytes: number; restore_command: string | null; restore_queue_command: string | null;
 }
 interface Remedy { text: string; commands: string[]; loss: string; node: string }
-/** The API omits `vhost`, because the problem contains it. */
 interface ProblemObject { type: "queue" | "exchange" | "node" | "connection"; name: string; vhost?: string }
 interface Problem { rule: string; severity: string; text: string; vhost: string; remedies: Remedy[]; objects?: ProblemObject[] }
 interface Diagnosis { problems: Problem[]; omitted: Record<string, number> }

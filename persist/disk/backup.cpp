@@ -1,6 +1,7 @@
 #include "persist/disk/backup.hpp"
 
 #include <fcntl.h>
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -8,6 +9,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <functional>
@@ -40,6 +42,7 @@ constexpr std::uint64_t kSyncEveryBytes = 8 * kCopyBytes;
 // A copy leaves this much of its source's disk to the running node, beyond its disk_free_limit.
 constexpr std::uint64_t kSparedBytes = 256 << 20;
 constexpr const char* kDataParts[] = {"store", "journal", "node.spare", "node"};
+constexpr std::size_t kHeadingBytesMax = 64;  // up to the end of its time
 
 struct FileSum {
   std::uint64_t bytes = 0;
@@ -106,6 +109,13 @@ Result<FileSum, IoError> copy_summed(const fs::path& from, const fs::path& to, s
   if (::ftruncate(target.number(), about.st_size) != 0 || ::fsync(target.number()) != 0) return path_error("write", to);
   if (IoResult synced = sync_path(to.parent_path()); !synced) return synced.error();
   return sum;
+}
+
+std::optional<WallSeconds> time_in_heading(const fs::path& folder) {
+  const std::string heading = read_guarded(folder / kContentsName, kHeadingBytesMax).value_or("");
+  std::tm time{};
+  if (::strptime(heading.c_str(), "The backup started at %Y-%m-%d %H:%M:%S UTC", &time) == nullptr) return std::nullopt;
+  return ::timegm(&time);
 }
 
 std::string manifest_line(std::string_view name, const FileSum& sum) {
@@ -320,6 +330,21 @@ bool is_backup(const std::string& folder) {
   return read_guarded(fs::path(folder) / "manifest", kHeadOfAnyFormat.size()) == kHeadOfAnyFormat;
 }
 
+std::string backup_heading(WallSeconds started_s, std::string_view node) {
+  return fmt::format("The backup started at {:%Y-%m-%d %H:%M:%S} UTC on node {}.",
+                     fmt::gmtime(static_cast<std::time_t>(started_s)), node);
+}
+
+IoResult check_backup_directory(const std::string& directory) {
+  fs::path existing = fs::absolute(directory);
+  // The dot makes the call fail for a file that is no directory.
+  while (::access((existing / ".").c_str(), R_OK | W_OK | X_OK) != 0) {
+    if (errno != ENOENT || !existing.has_relative_path()) return path_error("write backups to", directory);
+    existing = existing.parent_path();
+  }
+  return Done{};
+}
+
 std::vector<ListedBackup> list_backups(const std::string& directory) {
   std::vector<ListedBackup> found;
   std::error_code error;
@@ -328,14 +353,18 @@ std::vector<ListedBackup> list_backups(const std::string& directory) {
     if (::stat((at->path() / "store").c_str(), &about) == 0 && S_ISDIR(about.st_mode))
       found.push_back({at->path().filename().string(), std::nullopt, 0, about.st_mtime});
   }
-  std::ranges::sort(found, std::greater(), [](const ListedBackup& one) { return std::tie(one.modified_s, one.name); });
+  const auto age_of = [](const ListedBackup& one) { return std::tie(one.made_s, one.name); };
+  std::ranges::sort(found, std::greater(), age_of);
   found.resize(std::min(found.size(), kListedBackupsMax));
   for (ListedBackup& one : found) {
     const auto manifest = read_manifest(fs::path(directory) / one.name);
     if (!manifest) continue;
     one.kind = manifest->kind;
     for (const auto& file : manifest->files) one.bytes += file.second.bytes;
+    // Copying a directory changes its modification time.
+    one.made_s = time_in_heading(fs::path(directory) / one.name).value_or(one.made_s);
   }
+  std::ranges::stable_sort(found, std::greater(), &ListedBackup::made_s);
   return found;
 }
 

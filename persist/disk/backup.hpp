@@ -78,15 +78,21 @@ class BackupWriter {
 // Whether the folder has the manifest of a backup. Does not read the other files.
 bool is_backup(const std::string& folder);
 
+// The first line of a backup's contents, from which list_backups() reads the time.
+std::string backup_heading(WallSeconds started_s, std::string_view node);
+
+// Fails if backups can be neither listed nor written in the directory. It need not exist if it can be created.
+IoResult check_backup_directory(const std::string& directory);
+
 // A subdirectory of the directory in which backups are kept.
 struct ListedBackup {
   std::string name;
   std::optional<BackupKind> kind;  // none: the backup is being written, was interrupted or lacks files
   std::uint64_t bytes = 0;         // the size of its files; 0 without a `kind`
-  WallSeconds modified_s = 0;
+  WallSeconds made_s = 0;          // from its contents; without them, when the directory was modified
 };
 
-// Returns the backups in the directory, the most recently modified first, and at most kListedBackupsMax. Checks the
+// Returns the backups in the directory, the newest first, and at most kListedBackupsMax. Checks the
 // sizes of their files, but not their checksums. Returns none if the directory cannot be read.
 inline constexpr std::size_t kListedBackupsMax = 1000;
 std::vector<ListedBackup> list_backups(const std::string& directory);

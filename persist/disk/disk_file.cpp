@@ -3,10 +3,12 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <climits>
 #include <system_error>
 #include <vector>
 
@@ -30,6 +32,29 @@ IoResult DiskFile::write(std::uint64_t offset, std::string_view bytes) {
     if (done == 0) return errno_error("write", path_, EIO);
     bytes.remove_prefix(static_cast<std::size_t>(done));
     offset += static_cast<std::uint64_t>(done);
+  }
+  return Done{};
+}
+
+IoResult DiskFile::write_pieces(std::uint64_t offset, std::span<const std::string_view> pieces) {
+  std::vector<iovec> vectors;
+  while (!pieces.empty()) {
+    const std::span<const std::string_view> next = pieces.first(std::min<std::size_t>(pieces.size(), IOV_MAX));
+    pieces = pieces.subspan(next.size());
+    vectors.clear();
+    for (const std::string_view piece : next) vectors.push_back({const_cast<char*>(piece.data()), piece.size()});
+    const ssize_t done = retry_on_eintr([&] {
+      return ::pwritev(file_.number(), vectors.data(), static_cast<int>(vectors.size()), static_cast<off_t>(offset));
+    });
+    if (done < 0) return errno_error("write", path_, errno);
+    // After a short write, write() completes the rest or reports the cause.
+    auto written = static_cast<std::size_t>(done);
+    for (const std::string_view piece : next) {
+      const std::size_t skipped = std::min(written, piece.size());
+      written -= skipped;
+      if (IoResult outcome = write(offset + skipped, piece.substr(skipped)); !outcome) return outcome;
+      offset += piece.size();
+    }
   }
   return Done{};
 }
@@ -59,6 +84,10 @@ Result<std::uint64_t, IoError> DiskFile::read(std::uint64_t offset, char* to, st
 std::uint64_t DiskFile::size() const {
   struct stat status {};
   return ::fstat(file_.number(), &status) == 0 ? static_cast<std::uint64_t>(status.st_size) : 0;
+}
+
+void DiskFile::preallocate(std::uint64_t offset, std::uint64_t bytes) {
+  (void)::fallocate(file_.number(), 0, static_cast<off_t>(offset), static_cast<off_t>(bytes));
 }
 
 void DiskFile::deallocate(std::uint64_t offset, std::uint64_t bytes) {

@@ -45,10 +45,12 @@ class DiskFile : public File {
   DiskFile(std::string path, FileDescriptor file) : path_(std::move(path)), file_(std::move(file)) {}
 
   IoResult write(std::uint64_t offset, std::string_view bytes) override;
+  IoResult write_pieces(std::uint64_t offset, std::span<const std::string_view> pieces) override;
   IoResult sync() override;
   void start_writeback(std::uint64_t offset, std::uint64_t bytes) override;
   Result<std::uint64_t, IoError> read(std::uint64_t offset, char* to, std::uint64_t bytes) override;
   std::uint64_t size() const override;
+  void preallocate(std::uint64_t offset, std::uint64_t bytes) override;
   void deallocate(std::uint64_t offset, std::uint64_t bytes) override;
   std::uint64_t allocated_bytes() const override;
 

@@ -14,14 +14,20 @@ namespace {
 constexpr std::string_view kName = "bodies";
 constexpr std::uint64_t kBodyPageBytes = 4096;
 constexpr std::uint64_t kSmallBytesMax = kBodyPageBytes / 2;
-constexpr std::uint64_t kStagedBytesMax = 1 << 20;
-// A piece of a value that has this size is worth writes of its own, which saves its copy.
-constexpr std::uint64_t kUnstagedBytesMin = 256 << 10;
+constexpr std::uint64_t kStagedBytesMax = 512 << 10;
+constexpr std::uint64_t kEarlyWritebackBytesMin = 256 << 10;
+constexpr char kPadding[kBodyPageBytes] = {};
 static_assert(kStagedBytesMax % kBodyPageBytes == 0, "pages are written as a whole");
 
 bool is_small(const BodyLocation& value) { return value.bytes <= kSmallBytesMax; }
 
 std::uint64_t pages_for(std::uint64_t bytes) { return (bytes + kBodyPageBytes - 1) / kBodyPageBytes; }
+
+// A file that is growing fast takes its space in advance, in proportion to its size.
+std::uint64_t preallocated_bytes(std::uint64_t file_bytes) {
+  constexpr std::uint64_t kMax = 16 << 20;
+  return std::min(kMax, file_bytes / 8 / kStagedBytesMax * kStagedBytesMax);
+}
 
 IoError corrupt_error(const BodyLocation& value) {
   return {IoErrorKind::corrupt,
@@ -79,69 +85,57 @@ BodyLocation BodyFile::add(const SplicedBytes& value) {
 
 void BodyFile::finish_shared_page() {
   if (!shared_page_) return;
-  stage(*shared_page_, shared_bytes_);
+  stage(*shared_page_, finished_shared_pages_.emplace_back(std::exchange(shared_bytes_, {})));
   shared_page_.reset();
-  shared_bytes_.buffer().clear();
 }
 
 // Collects contiguous pages, so that they are written at once. A long value is written in parts.
 void BodyFile::stage(std::uint64_t page, const SplicedBytes& value) {
   if (value.size() == 0) return;
   const std::uint64_t offset = page * kBodyPageBytes;
-  if (offset != staged_offset_ + staged_.size()) write_staged();
+  if (offset != staged_offset_ + staged_bytes_) write_staged();
   if (staged_.empty()) staged_offset_ = offset;
-  value.for_each_piece([this](std::string_view piece) {
-    if (piece.size() >= kUnstagedBytesMin) write_unstaged(piece);
-    while (!piece.empty()) {
-      if (staged_.size() == kStagedBytesMax) write_staged();
-      const std::string_view part = piece.substr(0, kStagedBytesMax - staged_.size());
-      staged_.append(part);
-      piece.remove_prefix(part.size());
-    }
-  });
-  const std::uint64_t padding = pages_for(staged_.size()) * kBodyPageBytes - staged_.size();
-  if (padding != 0) std::memset(staged_.extend(padding), 0, padding);
+  value.for_each_piece([this](std::string_view piece) { stage_next(piece); });
+  stage_next({kPadding, pages_for(value.size()) * kBodyPageBytes - value.size()});
 }
 
-// Completes the last staged page, and writes all whole pages after it. Leaves the rest in `piece`.
-void BodyFile::write_unstaged(std::string_view& piece) {
-  const std::uint64_t missing = pages_for(staged_.size()) * kBodyPageBytes - staged_.size();
-  staged_.append(piece.substr(0, missing));
-  piece.remove_prefix(missing);
-  write_staged();
-  while (piece.size() >= kBodyPageBytes) {
-    const std::uint64_t bytes = std::min(kStagedBytesMax, piece.size() / kBodyPageBytes * kBodyPageBytes);
-    write_next(piece.substr(0, bytes));
-    piece.remove_prefix(bytes);
+void BodyFile::stage_next(std::string_view piece) {
+  while (!piece.empty()) {
+    if (staged_bytes_ == kStagedBytesMax) write_staged();
+    const std::string_view part = staged_.emplace_back(piece.substr(0, kStagedBytesMax - staged_bytes_));
+    staged_bytes_ += part.size();
+    piece.remove_prefix(part.size());
   }
 }
 
 void BodyFile::write_staged() {
-  write_next(staged_.view());
+  if (!staged_.empty() && !write_error_)
+    if (IoResult outcome = write_staged_pieces(); !outcome) write_error_ = std::move(outcome.error());
+  staged_offset_ += std::exchange(staged_bytes_, 0);
   staged_.clear();
 }
 
-void BodyFile::write_next(std::string_view pages) {
-  if (!pages.empty() && !write_error_)
-    if (IoResult outcome = write(staged_offset_, pages); !outcome) write_error_ = std::move(outcome.error());
-  staged_offset_ += pages.size();
-}
-
-IoResult BodyFile::write(std::uint64_t offset, std::string_view bytes) {
+IoResult BodyFile::write_staged_pieces() {
   if (!file_) {
     auto file = folder_->create(kName, 0);
     if (!file) return std::move(file.error());
     file_ = std::move(*file);
   }
-  IoResult outcome = file_->write(offset, bytes);
+  if (staged_bytes_ >= kEarlyWritebackBytesMin && staged_offset_ + staged_bytes_ > file_->size()) {
+    // The pages behind the staged ones become free pages, whose space return_free_space() returns to the disk.
+    file_->preallocate(staged_offset_, staged_bytes_ + preallocated_bytes(staged_offset_));
+    pages_.grow(std::max(pages_.end(), file_->size() / kBodyPageBytes));
+  }
+  IoResult outcome = file_->write_pieces(staged_offset_, staged_);
   // The disk works while the next pages are staged, and flush() has less to wait for.
-  if (bytes.size() >= kUnstagedBytesMin) file_->start_writeback(offset, bytes.size());
+  if (staged_bytes_ >= kEarlyWritebackBytesMin) file_->start_writeback(staged_offset_, staged_bytes_);
   return outcome;
 }
 
 IoResult BodyFile::flush() {
   finish_shared_page();
   write_staged();
+  finished_shared_pages_.clear();
   if (std::optional<IoError> error = std::exchange(write_error_, std::nullopt)) return *std::move(error);
   return file_ ? file_->sync() : Done{};
 }

@@ -38,7 +38,8 @@ class BodyFile {
   using Overlap = std::pair<BodyLocation, BodyLocation>;
   std::optional<Overlap> restore(std::vector<BodyLocation> values);
 
-  // Places a value, which can be read after the next successful flush().
+  // Places a value, which can be read after the next successful flush(). Requires: `value` stays unchanged until that
+  // flush has returned, because it is not copied.
   BodyLocation add(const SplicedBytes& value);
   // Makes all added values durable. After an error they must be released.
   IoResult flush();
@@ -59,10 +60,9 @@ class BodyFile {
  private:
   explicit BodyFile(Folder& folder) : folder_(&folder) {}
   void stage(std::uint64_t page, const SplicedBytes& value);
-  void write_unstaged(std::string_view& piece);
+  void stage_next(std::string_view piece);
   void write_staged();
-  void write_next(std::string_view pages);
-  IoResult write(std::uint64_t offset, std::string_view bytes);
+  IoResult write_staged_pieces();
   void finish_shared_page();
 
   Folder* folder_;
@@ -72,7 +72,9 @@ class BodyFile {
 
   std::optional<std::uint64_t> shared_page_;  // takes more small values until the next flush
   SplicedBytes shared_bytes_;
-  ByteBuffer staged_;  // whole pages, not written yet
+  std::vector<SplicedBytes> finished_shared_pages_;  // kept until the next flush, like the callers' values
+  std::vector<std::string_view> staged_;             // contiguous in the file, and not written yet
+  std::uint64_t staged_bytes_ = 0;
   std::uint64_t staged_offset_ = 0;
   std::optional<IoError> write_error_;  // of a write since the last flush
 };

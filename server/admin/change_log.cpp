@@ -14,11 +14,11 @@ namespace {
 
 // Arguments that name an object, or say what it becomes. Others, such as the value of a parameter, may be secret.
 constexpr std::string_view kLoggedArguments[] = {
-    "username",  "users",  "name",        "component",   "vhost",          "vhost_pattern", "queue", "queue_pattern",
-    "exchange",  "source", "destination", "routing_key", "properties_key", "member",        "node",  "directory",
-    "tags",      "kind",   "type",        "action",      "pattern",        "definition",    "limit", "level",
-    "configure", "write",  "read",        "ackmode",     "count",          "global",        "group", "service",
-    "ip",        "port",   "cluster",     "weight",      "enabled",        "entry"};
+    "username",  "users",  "name",        "component",   "vhost",          "vhost_pattern", "queue",   "queue_pattern",
+    "exchange",  "source", "destination", "routing_key", "properties_key", "member",        "node",    "directory",
+    "tags",      "kind",   "type",        "action",      "pattern",        "definition",    "limit",   "level",
+    "configure", "write",  "read",        "ackmode",     "count",          "global",        "group",   "service",
+    "ip",        "port",   "cluster",     "weight",      "enabled",        "entry",         "changes", "accept_loss"};
 
 // Operations that change nothing, but give their user the contents of messages, the hashes of passwords or secrets.
 constexpr std::string_view kDisclosingOperations[] = {

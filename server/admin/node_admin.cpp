@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <variant>
 
+#include "broker/catalog/cluster_name.hpp"
 #include "cluster/controller/status/alarm_text.hpp"
 #include "cluster/membership/restored_member.hpp"
 #include "manage/core/errors.hpp"
@@ -318,7 +319,8 @@ void NodeAdmin::on(manage::SetSetting& request, Requester& from) {
 manage::ClusterStatus NodeAdmin::cluster_status() const {
   manage::ClusterStatus status =
       manage::cluster_status(view(), membership_check_.has_lost_majority(read_clocks().instant_ms));
-  if (status.cluster_name.empty()) status.cluster_name = settings_.session.cluster_name;
+  status.cluster_name = broker::cluster_name_of(view().catalog(), settings_.session.cluster_name);
+  if (status.cluster_name.empty()) status.cluster_name = identity_.name;
   for (manage::MemberStatus& member : status.members) {
     if (const auto refusal = peer_driver_.peers().refusal(member.name)) member.refusal = refusal->text;
     // The controller learns it from the heartbeat thread, which a single node does not have.

@@ -35,7 +35,7 @@ manage::AdminError waiting_error(std::string_view node, std::string_view waits_f
 
 StartupSocket::StartupSocket(const Settings& settings, std::string run_dir)
     : name_(settings.name),
-      cluster_name_(settings.session.cluster_name),
+      cluster_name_(settings.cluster.name_given ? settings.session.cluster_name : settings.name),
       data_dir_(settings.data_dir),
       config_file_(settings.config_file),
       pid_file_(settings.pid_file),

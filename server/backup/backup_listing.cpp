@@ -32,8 +32,7 @@ manage::Rows backup_rows(const Settings& settings, WallSeconds now_s) {
   for (const persist::ListedBackup& backup : persist::list_backups(settings.backups.directory)) {
     const std::string path =
         std::filesystem::absolute(std::filesystem::path(settings.backups.directory) / backup.name).string();
-    // Copying a directory changes its modification time.
-    const WallSeconds created_s = std::max<WallSeconds>(time_in_name(backup.name).value_or(backup.modified_s), 0);
+    const WallSeconds created_s = std::max<WallSeconds>(time_in_name(backup.name).value_or(backup.made_s), 0);
     JsonMap cells{{"node", settings.name},
                   {"path", path},
                   {"created_at", fmt::format("{:%Y-%m-%d %H:%M:%S}", fmt::gmtime(static_cast<std::time_t>(created_s)))},
@@ -41,6 +40,7 @@ manage::Rows backup_rows(const Settings& settings, WallSeconds now_s) {
                   {"bytes", backup.bytes},
                   {"kind", nullptr},
                   {"state", backup.kind ? "complete" : "incomplete"},
+                  {"error", nullptr},
                   {"restore_command", nullptr},
                   {"restore_queue_command", nullptr}};
     if (backup.kind) {
@@ -50,6 +50,13 @@ manage::Rows backup_rows(const Settings& settings, WallSeconds now_s) {
     const WallSeconds newest_first = std::numeric_limits<WallSeconds>::max() - created_s;
     rows.push_back({fmt::format("{} {:020} {}", settings.name, newest_first, backup.name), std::move(cells)});
   }
+  if (const persist::IoResult usable = persist::check_backup_directory(settings.backups.directory); !usable)
+    rows.push_back({settings.name + " unusable",
+                    {{"node", settings.name},
+                     {"path", settings.backups.directory},
+                     {"bytes", 0},
+                     {"state", "unusable"},
+                     {"error", usable.error().message}}});
   return rows;
 }
 

@@ -89,8 +89,7 @@ Result<JsonMap, persist::IoError> BackupRunner::write(const manage::WriteBackup&
   auto backup = persist::BackupWriter::create(node_.data_dir, folder, node_.is_cancelled);
   if (!backup) return backup.error();
   backup->set_free_limit(resources_.limits().disk_free_limit_bytes);
-  const std::string began = fmt::format("The backup started at {:%Y-%m-%d %H:%M:%S} UTC on node {}.",
-                                        fmt::gmtime(std::time(nullptr)), node_.name);
+  const std::string began = persist::backup_heading(std::time(nullptr), node_.name);
   const persist::BackupKind kind = request.is_node_only ? persist::BackupKind::node : persist::BackupKind::cluster;
   const auto texts = add_files(node_, cluster_, request, *backup);
   const persist::IoResult outcome =

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "persist/disk/disk_file.hpp"
+#include "server/clocks.hpp"
 #include "shard/storage/run_store_job.hpp"
 
 namespace warren::server {
@@ -22,8 +23,9 @@ namespace {
 constexpr std::uint64_t kInlineSyncBytesMax = 64 << 10;
 constexpr microseconds kInlineSyncTimeMax{1500};
 constexpr milliseconds kWalRetryDelay{200};
-// Writes that need no sync keep their buffers until they get one.
-constexpr milliseconds kLateSyncDelay{50};
+// For writes that nothing waits for. The delay bounds what a power failure takes from publishers without confirms, and
+// the bytes bound the buffers that such writes keep.
+constexpr milliseconds kLateSyncDelay{20};
 constexpr std::uint64_t kLateSyncBytes = 256 << 10;
 // After this many syncs of one write each, the next write is expected to come alone too.
 constexpr std::size_t kSingleWriteSyncs = 4;
@@ -66,6 +68,7 @@ void ShardDisk::append(SplicedBytes write, bool needs_sync, std::uint64_t awaite
   if (group_commit_.is_complete() && std::exchange(is_pausing_, false)) pause_timer_.cancel();
   unsynced_bytes_ += write.size();
   ++unsynced_writes_;
+  is_sync_awaited_ |= needs_sync;
   is_sync_due_ |= needs_sync || unsynced_bytes_ >= kLateSyncBytes;
   if (!is_sync_due_) sync_later();
   const persist::AppendResult result = calls_.run([&] { return wal_.append(std::move(write)); });
@@ -120,11 +123,17 @@ bool ShardDisk::short_sync() const {
   return !is_store_writing_ && unsynced_bytes_ <= kInlineSyncBytesMax && sync_time_ <= kInlineSyncTimeMax;
 }
 
+bool ShardDisk::syncs_inline() const {
+  if (is_clustered_ || !is_sync_awaited_ || !short_sync() || group_commit_.is_grouping()) return false;
+  return !bystanders_.any(read_instant());
+}
+
 persist::SyncTask ShardDisk::begin_sync() {
   single_write_syncs_ = unsynced_writes_ == 1 && short_sync() ? single_write_syncs_ + 1 : 0;
   group_commit_.on_sync_began(clock_us());
   bytes_per_sync_ = (7 * bytes_per_sync_ + unsynced_bytes_) / 8;
   is_sync_due_ = false;
+  is_sync_awaited_ = false;
   unsynced_writes_ = 0;
   unsynced_bytes_ = 0;
   return wal_.begin_sync();

@@ -11,6 +11,7 @@
 #include "base/ring.hpp"
 #include "persist/wal/group_commit.hpp"
 #include "persist/wal/writer.hpp"
+#include "server/disk/bystanders.hpp"
 #include "server/disk/disk_calls.hpp"
 #include "server/disk/node_disk.hpp"
 #include "shard/shard_io.hpp"
@@ -25,7 +26,8 @@ class ShardDisk {
   ShardDisk(NodeDisk& disk, ShardIndex shard, persist::WalWriter wal, boost::asio::io_context& context,
             DiskCalls& calls, std::function<void(shard::ShardInput)> on_input);
 
-  // Writes to the WAL, without a sync. A write that needs none is synced with a later one, or after a delay.
+  // Writes to the WAL, without a sync. A write that needs none is synced with a later one, or by another thread after
+  // 20 ms.
   // `awaited_items`: see ShardEffects.
   void append(SplicedBytes write, bool needs_sync, std::uint64_t awaited_items);
   // Applies the other effects that concern the disk. Requires: the WAL writes of the same step were appended.
@@ -34,8 +36,9 @@ class ShardDisk {
   bool has_unsynced() const { return is_sync_due_ && !is_pausing_ && wal_.has_unsynced() && !wal_.sync_running(); }
   // The next sync is expected to be short, so it is worth waiting for the writes of further clients.
   bool short_sync() const;
-  // A single node runs short syncs on this thread, which saves waking another one. In a cluster this thread only
-  // writes, because peers and the clients of their queues must not wait for this disk (decision 12).
+  // A single node runs short syncs on this thread while it has no bystanders, which saves waking another one. In a
+  // cluster this thread only writes, because peers and the clients of their queues must not wait for this disk
+  // (decision 12).
   void set_clustered(bool on) {
     is_clustered_ = on;
     wal_.delegate_files(on);
@@ -43,6 +46,7 @@ class ShardDisk {
   // Starts one sync of all earlier writes, unless one is running or persist::GroupCommit wants to wait for more. Later
   // writes wait for the next call.
   void sync_now();
+  Bystanders& bystanders() { return bystanders_; }
   const persist::WalWriter& wal() const { return wal_; }
   // All writes are durable, and no job or read is running.
   bool idle() const { return !wal_.has_unsynced() && !wal_.sync_running() && running_jobs_ == 0; }
@@ -53,7 +57,7 @@ class ShardDisk {
     std::uint64_t end_lsn = 0;  // LSN after the write
   };
 
-  bool syncs_inline() const { return !is_clustered_ && short_sync() && !group_commit_.is_grouping(); }
+  bool syncs_inline() const;
   // Returns whether the due sync must wait for more writes. It then begins when they arrive, or when the pause ends.
   bool pause_for_group();
   persist::SyncTask begin_sync();
@@ -81,6 +85,7 @@ class ShardDisk {
   boost::asio::steady_timer sync_timer_;
   boost::asio::steady_timer pause_timer_;
   persist::GroupCommit group_commit_;
+  Bystanders bystanders_;
   Ring<PendingWrite> pending_writes_;
   shard::WriteNumber last_write_ = 0;
   std::uint64_t unsynced_bytes_ = 0;        // written since the last sync began
@@ -91,6 +96,7 @@ class ShardDisk {
   std::chrono::microseconds sync_time_{0};  // of the last sync
   bool is_clustered_ = false;
   bool is_sync_due_ = false;
+  bool is_sync_awaited_ = false;   // as opposed to due only because writes are old or many
   bool is_store_writing_ = false;  // messages of this shard, behind which even a sync of few bytes may wait
   bool is_sync_planned_ = false;   // sync_timer_ runs
   bool is_pausing_ = false;        // pause_timer_ runs, and the due sync waits for it

@@ -139,6 +139,7 @@ std::optional<manage::HttpResponse> ApiHandler::check_header() {
     return logged(manage::not_authorised("Origin not allowed"), kForeignOrigin);
   call_ = std::make_shared<manage::ApiRequest>(*std::move(found));
   call_->vhost = request()["x-vhost"];
+  call_->creates_only = request().method() == http::verb::put && request()[http::field::if_none_match] == "*";
   if (site_->on_login && request()[http::field::authorization].empty() && login_cookie(request()).empty())
     return manage::HttpResponse{.status = 401, .asks_for_login = true};
   const std::uint64_t body_bytes = connection_.expected_body_bytes();

@@ -30,7 +30,8 @@ using boost::system::error_code;
 // One request and its response.
 class HttpClient::Exchange : public std::enable_shared_from_this<Exchange> {
  public:
-  Exchange(HttpClient& client, const Secret& url_text, const std::optional<Secret>& form, ResponseHandler done)
+  Exchange(HttpClient& client, const Secret& url_text, const std::optional<Secret>& form, ResponseHandler done,
+           std::string_view page_origin)
       : client_(client), timer_(client.context_), socket_(client.context_), done_(std::move(done)) {
     const Url url = *parse_url(url_text.reveal());
     has_tls_ = url.scheme == "https";
@@ -44,6 +45,7 @@ class HttpClient::Exchange : public std::enable_shared_from_this<Exchange> {
     if (url.user)
       request_.set(http::field::authorization,
                    manage::encode_basic_credentials({*url.user, url.password.value_or("")}));
+    if (!page_origin.empty()) request_.set(http::field::origin, page_origin);
     if (!form) return;
     request_.set(http::field::content_type, "application/x-www-form-urlencoded");
     request_.body() = form->reveal();
@@ -117,9 +119,14 @@ class HttpClient::Exchange : public std::enable_shared_from_this<Exchange> {
 
   void on_response() {
     http::response<http::string_body> response = parser_->release();
-    // Bytes behind the response, or a response behind an interim one, would be taken for the next request's.
-    if (response.keep_alive() && input_.size() == 0 && response.result_int() >= 200)
-      client_.keep_idle(origin_, std::move(stream_));
+    // RFC 9110, 15.2. The timeout bounds a series of interim responses.
+    if (http::to_status_class(response.result_int()) == http::status_class::informational) {
+      is_reused_ = false;
+      parser_.emplace();
+      return read();
+    }
+    // Bytes behind the response would be taken for the next request's.
+    if (response.keep_alive() && input_.size() == 0) client_.keep_idle(origin_, std::move(stream_));
     finish(Response{response.result_int(), std::move(response.body())});
   }
 
@@ -166,8 +173,9 @@ HttpClient::~HttpClient() {
   for (const std::shared_ptr<Exchange>& exchange : running_) exchange->cancel();
 }
 
-void HttpClient::send(const Secret& url, const std::optional<Secret>& form, ResponseHandler done) {
-  (*running_.insert(std::make_shared<Exchange>(*this, url, form, std::move(done))).first)->start();
+void HttpClient::send(const Secret& url, const std::optional<Secret>& form, ResponseHandler done,
+                      std::string_view page_origin) {
+  (*running_.insert(std::make_shared<Exchange>(*this, url, form, std::move(done), page_origin)).first)->start();
 }
 
 std::unique_ptr<HttpStream> HttpClient::take_idle(const std::string& origin) {

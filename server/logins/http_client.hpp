@@ -40,8 +40,9 @@ class HttpClient {
   ~HttpClient();
 
   // Sends a GET, or a POST if there is a form. Calls `done` once, after this call. A login in the URL becomes the
-  // header Authorization. Requires: logins::is_http_url().
-  void send(const Secret& url, const std::optional<Secret>& form, ResponseHandler done);
+  // header Authorization. `page_origin`: for the header Origin; empty: none. Requires: logins::is_http_url().
+  void send(const Secret& url, const std::optional<Secret>& form, ResponseHandler done,
+            std::string_view page_origin = {});
 
  private:
   class Exchange;

@@ -69,14 +69,16 @@ manage::HttpResponse SignOn::start(const logins::ProviderMetadata& provider, con
 
 void SignOn::redeem(const logins::ProviderMetadata& provider, const JsonMap& fields, SignOnHandler done) {
   const logins::SignOnClient& own = settings_.sign_on.client;
-  client_.send(provider.token_url, logins::token_form(own, fields),
-               [&own, provider, done = std::move(done)](const Result<HttpClient::Response, std::string>& response) {
-                 if (!response) return done(provider_failure(response.error()));
-                 const auto tokens = logins::read_token_response(response->status, response->body, provider, own);
-                 if (tokens) return done({.body = to_json(*tokens)});
-                 if (response->status >= 500) return done(provider_failure(tokens.error()));
-                 done(manage::error_response(401, "not_authorized", tokens.error()));
-               });
+  client_.send(
+      provider.token_url, logins::token_form(own, fields),
+      [&own, provider, done = std::move(done)](const Result<HttpClient::Response, std::string>& response) {
+        if (!response) return done(provider_failure(response.error()));
+        const auto tokens = logins::read_token_response(response->status, response->body, provider, own);
+        if (tokens) return done({.body = to_json(*tokens)});
+        if (response->status >= 500) return done(provider_failure(tokens.error()));
+        done(manage::error_response(401, "not_authorized", tokens.error()));
+      },
+      logins::token_origin(own, fields));
 }
 
 }  // namespace warren::server

@@ -65,9 +65,8 @@ void ClusterEntry::choose_port() {
 
 void ClusterEntry::publish_address(StartupSocket& startup) const {
   const auto exit_lock = startup.defer_exit();
-  register_node(run_dir_,
-                {settings_.name, settings_.cluster.name_given ? settings_.session.cluster_name : std::string{},
-                 cluster::host_of_node(settings_.name), settings_.cluster.port, ::getpid()});
+  register_node(run_dir_, {settings_.name, settings_.session.cluster_name, cluster::host_of_node(settings_.name),
+                           settings_.cluster.port, ::getpid()});
 }
 
 PeerSettings ClusterEntry::peer_settings(std::uint64_t incarnation) {

@@ -68,8 +68,15 @@ std::uint64_t cgroup_limit(std::istream& groups, const std::string& mount, const
 
 std::uint64_t memory_total_bytes() {
   const std::uint64_t machine = static_cast<std::uint64_t>(::sysconf(_SC_PHYS_PAGES)) * page_bytes();
+  std::ifstream summary("/proc/meminfo");
   std::ifstream groups("/proc/self/cgroup");
-  return std::min(machine, cgroup_memory_limit_bytes(groups, "/sys/fs/cgroup"));
+  return std::min({machine, listed_memory_bytes(summary), cgroup_memory_limit_bytes(groups, "/sys/fs/cgroup")});
+}
+
+std::uint64_t listed_memory_bytes(std::istream& summary) {
+  std::string name;
+  std::uint64_t kibibytes = 0;
+  return summary >> name >> kibibytes && name == "MemTotal:" ? kibibytes << 10 : kUnlimited;
 }
 
 std::uint64_t cgroup_memory_limit_bytes(std::istream& groups, const std::string& mount) {

@@ -7,8 +7,12 @@
 
 namespace warren::server {
 
-// Memory that the process may use: that of the machine, or less if a cgroup limits it.
+// Memory that the process may use: that of the machine, or less if a container or cgroup limits it.
 std::uint64_t memory_total_bytes();
+
+// Returns the total in the text of /proc/meminfo; the maximum if there is none. An LXC container shows its limit only
+// there.
+std::uint64_t listed_memory_bytes(std::istream& summary);
 
 // Returns the lowest memory limit of the process's cgroups and their ancestors, of version 1 and 2; the maximum if
 // there is none. `groups`: the text of /proc/self/cgroup. `mount`: where cgroups are mounted.

@@ -1,15 +1,19 @@
 #include "server/resources/resource_monitor.hpp"
 
+#include <fmt/core.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <boost/asio/post.hpp>
 #include <chrono>
 #include <filesystem>
+#include <utility>
 
 #include "base/pool.hpp"
 #include "server/amqp_listeners.hpp"
+#include "server/clocks.hpp"
 #include "server/disk/node_disk.hpp"
+#include "server/log.hpp"
 #include "server/resources/host_resources.hpp"
 #include "server/shard_thread.hpp"
 
@@ -44,13 +48,46 @@ shard::ResourceLimits resource_limits(const Settings& settings) {
 
 ResourceMonitor::ResourceMonitor(boost::asio::io_context& context, const Settings& settings, AmqpListeners& listeners,
                                  const NodeDisk& disk, const std::vector<std::unique_ptr<ShardThread>>& threads)
-    : settings_(settings), listeners_(listeners), disk_(disk), threads_(threads), timer_(context) {
-  const shard::ResourceLimits limits = resource_limits(settings);
-  memory_limit_bytes_ = limits.memory_high_watermark_bytes;
-  disk_limit_bytes_ = limits.disk_free_limit_bytes;
+    : settings_(settings),
+      listeners_(listeners),
+      disk_(disk),
+      threads_(threads),
+      timer_(context),
+      total_memory_bytes_(memory_total_bytes()) {
+  set_memory_limit(settings);
+  set_disk_limit(settings);
+}
+
+void ResourceMonitor::set_memory_limit(const Settings& settings) {
+  const bool is_fixed = settings.memory_total_bytes != 0 || settings.memory_watermark_absolute;
+  memory_share_ = is_fixed ? 0 : settings.memory_watermark_relative;
+  memory_limit_bytes_ = resource_limits(settings).memory_high_watermark_bytes;
+}
+
+void ResourceMonitor::set_disk_limit(const Settings& settings) {
+  disk_share_ = settings.memory_total_bytes != 0 ? 0 : settings.disk_free_limit_relative;
+  disk_limit_bytes_ = resource_limits(settings).disk_free_limit_bytes;
+}
+
+// Kubernetes and hypervisors can resize a running container.
+void ResourceMonitor::follow_total_memory() {
+  constexpr Instant kInterval_ms = 1000;
+  const Instant now = read_instant();
+  if (now < total_memory_due_at_) return;
+  total_memory_due_at_ = now + kInterval_ms;
+  const std::uint64_t total = memory_total_bytes();
+  if (std::exchange(total_memory_bytes_, total) == total) return;
+  const auto share_of_total = [total](double share) {
+    return static_cast<std::uint64_t>(share * static_cast<double>(total));
+  };
+  if (const double share = memory_share_; share > 0) memory_limit_bytes_ = share_of_total(share);
+  if (const double share = disk_share_; share > 0) disk_limit_bytes_ = share_of_total(share);
+  log(fmt::format("memory: the node's total memory is now {} MiB; its memory high watermark is {} MiB", total >> 20,
+                  memory_limit_bytes_ >> 20));
 }
 
 void ResourceMonitor::start() {
+  follow_total_memory();
   // The next measurement comes before clients can have filled the memory that is left.
   const std::uint64_t used = report();
   const std::uint64_t left = std::max<std::uint64_t>(memory_limit_bytes_, used) - used;
@@ -62,9 +99,8 @@ void ResourceMonitor::start() {
 }
 
 void ResourceMonitor::set_limits(const Settings& settings) {
-  const shard::ResourceLimits limits = resource_limits(settings);
-  memory_limit_bytes_ = limits.memory_high_watermark_bytes;
-  disk_limit_bytes_ = limits.disk_free_limit_bytes;
+  set_memory_limit(settings);
+  set_disk_limit(settings);
   report();
 }
 
@@ -72,11 +108,10 @@ Result<Done, std::string> ResourceMonitor::apply(const manage::SetSetting& wante
   Settings settings = settings_;
   Result<Done, std::string> read = apply_setting(settings, wanted.name, wanted.value);
   if (!read) return read;
-  const shard::ResourceLimits limits = resource_limits(settings);
   if (wanted.name.starts_with("disk"))
-    disk_limit_bytes_ = limits.disk_free_limit_bytes;
+    set_disk_limit(settings);
   else
-    memory_limit_bytes_ = limits.memory_high_watermark_bytes;
+    set_memory_limit(settings);
   boost::asio::post(timer_.get_executor(), [this] { report(); });
   return read;
 }

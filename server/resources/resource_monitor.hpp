@@ -40,6 +40,10 @@ class ResourceMonitor {
   void describe(manage::ProcessStatus& status) const;
 
  private:
+  // The settings that decide the limits. Those that are shares of the total memory follow it when it changes.
+  void set_memory_limit(const Settings& settings);
+  void set_disk_limit(const Settings& settings);
+  void follow_total_memory();
   // Returns the resident memory that it has reported.
   std::uint64_t report();
   std::uint64_t client_count() const;
@@ -52,6 +56,11 @@ class ResourceMonitor {
   boost::asio::steady_timer timer_;
   std::atomic<std::uint64_t> memory_limit_bytes_ = 0;
   std::atomic<std::uint64_t> disk_limit_bytes_ = 0;
+  // Of the total memory; 0: the limit does not depend on what the node measures.
+  std::atomic<double> memory_share_ = 0;
+  std::atomic<double> disk_share_ = 0;
+  std::uint64_t total_memory_bytes_;
+  Instant total_memory_due_at_ = 0;
   HeapTrimmer heap_;
 };
 

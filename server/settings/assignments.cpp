@@ -11,6 +11,14 @@
 #include "server/settings/settings.hpp"
 
 namespace warren::server {
+namespace {
+
+// The search for a similar setting takes about a millisecond, so only the first errors get one.
+constexpr std::size_t kSuggestionsMax = 100;
+
+std::string unknown_setting(std::string_view name) { return fmt::format("unknown setting '{}'", name); }
+
+}  // namespace
 
 bool Assignments::NumbersInOrder::operator()(const std::string& a, const std::string& b) const {
   return ::strverscmp(a.c_str(), b.c_str()) < 0;
@@ -36,9 +44,12 @@ Result<Done, std::string> Assignments::apply(const SettingsSource& source, Setti
   drop_overridden();
   settings.notices.insert(settings.notices.end(), notices_.begin(), notices_.end());
   const SettingRow* last = nullptr;
-  for (const auto& [name, entry] : by_name_)
-    if (const std::string error = apply_value(settings, name, entry.assignment.value, last); !error.empty())
-      errors_.emplace(entry.order, fmt::format("{}: {}", entry.assignment.place, error));
+  for (const auto& [name, entry] : by_name_) {
+    const bool skips_suggestion = errors_.size() >= kSuggestionsMax && !find_setting(name);
+    const std::string error =
+        skips_suggestion ? unknown_setting(name) : apply_value(settings, name, entry.assignment.value, last);
+    if (!error.empty()) errors_.emplace(entry.order, fmt::format("{}: {}", entry.assignment.place, error));
+  }
   if (errors_.empty()) return Done{};
   std::string text;
   for (const auto& [order, error] : errors_) text.append(text.empty() ? "" : "\n").append(error);
@@ -116,7 +127,7 @@ std::string apply_value(Settings& settings, std::string_view name, std::string_v
   const std::optional<FoundSetting> found = find_setting(name);
   if (!found) {
     const std::string similar = similar_setting(name);
-    return fmt::format("unknown setting '{}'{}", name, similar.empty() ? "" : fmt::format("; similar: {}", similar));
+    return similar.empty() ? unknown_setting(name) : fmt::format("{}; similar: {}", unknown_setting(name), similar);
   }
   const SettingRow& row = *found->row;
   const bool first = std::exchange(last, &row) != &row;

@@ -98,7 +98,7 @@ void add_sessions(const broker::session::SessionSettings& session, Lines& lines)
 
 void add_cluster(const Settings& settings, Lines& lines) {
   const ClusterSettings& cluster = settings.cluster;
-  lines.add("cluster_name", settings.session.cluster_name);
+  if (cluster.name_given) lines.add("cluster_name", settings.session.cluster_name);
   lines.add_list("cluster_formation.classic_config.nodes", cluster.seeds);
   const DiscoverySettings& discovery = cluster.discovery;
   lines.add("cluster_formation.peer_discovery_backend", backend_text(discovery.backend));

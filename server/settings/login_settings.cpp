@@ -88,9 +88,12 @@ std::string complete_sign_on(Settings& settings) {
         oauth.metadata_url(sign_on.provider_url.empty() ? oauth.provider.issuer : sign_on.provider_url);
   if (sign_on.metadata_url.empty())
     return "management.oauth_enabled requires auth_oauth2.issuer or management.oauth_provider_url";
-  // RabbitMQ 3.13 sends it too. Without it, Auth0 gives a token that is no JWT.
-  if (sign_on.client.authorization_fields.empty() && !oauth.tokens.resource_server_id.empty())
+  // RabbitMQ 3.13 sends both too. Without them, Auth0 gives a token that is no JWT, and Entra ID one for another
+  // audience.
+  if (sign_on.client.authorization_fields.empty() && !oauth.tokens.resource_server_id.empty()) {
     sign_on.client.authorization_fields["audience"] = oauth.tokens.resource_server_id;
+    sign_on.client.resource = oauth.tokens.resource_server_id;
+  }
   sign_on.hides_password_form |= settings.management.refuses_passwords;
   return {};
 }

@@ -202,7 +202,7 @@ std::string absolute_data_dir(const Settings& settings) {
 void set_node_name(Settings& settings, const std::string& name) {
   settings.name = name;
   settings.session.node_name = name;
-  if (!settings.cluster.name_given) settings.session.cluster_name = name;
+  if (!settings.cluster.name_given) settings.session.cluster_name.clear();
 }
 
 Result<Settings, std::string> read_settings(const std::vector<std::string>& arguments, const SettingsSource& source,

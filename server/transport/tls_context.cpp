@@ -9,12 +9,14 @@
 #include <algorithm>
 #include <cstring>
 #include <filesystem>
+#include <mutex>
 #include <string_view>
 #include <system_error>
 #include <utility>
 
 #include "base/check.hpp"
 #include "manage/secret/psk.hpp"
+#include "server/clocks.hpp"
 
 namespace warren::server {
 namespace {
@@ -144,6 +146,22 @@ int select_http2(SSL*, const unsigned char** chosen, unsigned char* chosen_size,
   return found == OPENSSL_NPN_NEGOTIATED ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_ALERT_FATAL;
 }
 
+// The system's directory and bundle file of CAs, or SSL_CERT_DIR and SSL_CERT_FILE. The bundle takes a megabyte, so all
+// connections share it, and it is read again at most once a minute.
+std::shared_ptr<X509_STORE> system_authorities() {
+  constexpr Instant kReadAgain_ms = 60'000;
+  static std::mutex mutex;
+  static std::shared_ptr<X509_STORE> store;
+  static Instant read_at = 0;
+  const std::lock_guard lock(mutex);
+  if (store == nullptr || read_instant() - read_at >= kReadAgain_ms) {
+    store.reset(X509_STORE_new(), X509_STORE_free);
+    X509_STORE_set_default_paths(store.get());
+    read_at = read_instant();
+  }
+  return store;
+}
+
 }  // namespace
 
 std::string take_tls_reason() {
@@ -222,8 +240,7 @@ TlsContext::ReadResult TlsContext::read(const shovel::TlsOptions& options, const
   const FileLoader loader(raw, section);
   std::string error = set_protocol(raw, protocol, section);
   if (error.empty() && !options.ca_file.empty()) error = loader.load_authorities(options.ca_file);
-  // The folder is searched when a certificate arrives. The system's bundle would take a megabyte per connection.
-  if (options.ca_file.empty()) SSL_CTX_set_default_verify_dir(raw);
+  if (options.ca_file.empty()) SSL_CTX_set1_cert_store(raw, system_authorities().get());
   if (error.empty() && !options.certificate_file.empty()) {
     error = loader.load_certificate(options.certificate_file);
     const std::string& key_file = options.key_file.empty() ? options.certificate_file : options.key_file;

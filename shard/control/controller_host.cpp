@@ -393,8 +393,7 @@ void ControllerHost::write_all_definitions(const broker::CatalogImage& image, co
 
 void ControllerHost::store_divergent(const broker::CatalogImage& next) {
   for (DivergentQueue& queue :
-       find_divergent_queues(catalog_, next, settings_.identity.self, wal_tracker_.highest_epoch(),
-                             controller_->view().has_registered())) {
+       find_divergent_queues(catalog_, next, settings_.identity.self, wal_tracker_.highest_epoch())) {
     if (settings_.storage.enabled && queue.definition.survives_restart()) {
       wal_tracker_.write_definition(divergent_queue_write(queue));
       unreplayed_.insert(queue.key);

@@ -48,7 +48,7 @@ void DeadLetterPublisher::publish(const SourcePtr& source, const broker::DeadMes
   const bool has_claim = keeps_claim(*source, needs_confirm, queue);
   // A message that is published only once does not wait for a target that rejects those of other queues.
   const bool must_wait = has_claim ? target.is_blocked() : target.late_copies != 0 || source->dead->parked_for(id) != 0;
-  if (must_wait || is_busy(id)) return park(source, dead, id, route);
+  if (must_wait || is_busy(id, letter->traits().persistent)) return park(source, dead, id, route);
   send({.source = source, .dead = dead, .has_claim = has_claim}, letter, queue, target, commands);
 }
 
@@ -214,13 +214,14 @@ bool DeadLetterPublisher::retry(const SourcePtr& source, QueueId id, Target& tar
     on_target_missing(*source, dead.take(id), id, target);
     return true;
   }
-  if (is_busy(id) || !has_credit(source->vhost, thresholds_.dead_in_flight_bytes)) return false;
+  if (is_busy(id, false) || !has_credit(source->vhost, thresholds_.dead_in_flight_bytes)) return false;
   // A probe reads one message, and any other burst what the next one needs too.
   const DeadMessages::Next next = dead.next(id, 2 * target.burst - 1);
   if (next.is_paged_out) {
     reading_[id] = source;
     return false;
   }
+  if (next.message && is_busy(id, next.message->traits().persistent)) return false;
   const broker::DeadMessage taken = dead.take(id);
   if (!next.message) {
     step_.allowance.spend(kClaimUnits);

@@ -102,7 +102,9 @@ class DeadLetterPublisher {
   bool has_credit(VhostId vhost, std::size_t bytes_max) const {
     return !in_flight_.must_give_way(vhost, bytes_max + step_.allowance.first_body_bytes());
   }
-  bool is_busy(QueueId target) const { return step_.conditions.is_busy && step_.conditions.is_busy(target); }
+  bool is_busy(QueueId target, bool is_persistent) const {
+    return step_.conditions.is_busy && step_.conditions.is_busy(target, is_persistent);
+  }
   Target& target_for(QueueId id, broker::RouteBasis route);
   void park(const SourcePtr& source, const broker::DeadMessage& dead, QueueId id, broker::RouteBasis route);
   void send(Copy copy, const broker::MessageRef& letter, const broker::QueueDefinition& queue, Target& target,

@@ -122,11 +122,6 @@ std::string key_of(const DivergentQueue& queue) {
   return key;
 }
 
-// The names must match too, because each side of a netsplit may have given the id to a node that joined it.
-bool is_in_both(NodeId node, const broker::Catalog& one, const broker::Catalog& other) {
-  return one.node(node) != nullptr && other.node(node) != nullptr && one.node(node)->name == other.node(node)->name;
-}
-
 }  // namespace
 
 bool EpochSpan::contains(Epoch epoch) const {
@@ -147,7 +142,7 @@ std::optional<DiscardedChanges> find_discarded_changes(const broker::CatalogCoun
 }
 
 std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former, const broker::CatalogImage& next,
-                                                  NodeId self, Epoch stored_epoch, bool is_current) {
+                                                  NodeId self, Epoch stored_epoch) {
   const broker::CatalogCounters& counters = former.counters();
   std::vector<DivergentQueue> queues;
   if (counters.generations.ids == next.generations().ids) return queues;
@@ -180,10 +175,6 @@ std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former,
       const Epoch highest = std::max(definition.ref.epoch, definition.mirrors_version == 0 ? Epoch() : stored_epoch);
       std::erase_if(queue.epochs, [&](const EpochSpan& span) { return span.after >= highest; });
       if (!queue.is_new && queue.epochs.empty()) return;
-      const NodeId owner = definition.owner;
-      if (!is_current || !former.node_reachable(owner) || !is_in_both(owner, former, winner) ||
-          is_founder(owner, found, winner))
-        queue.definition.owner = self;
       queue.key = key_of(queue);
       queues.push_back(std::move(queue));
     });

@@ -72,11 +72,10 @@ std::optional<DiscardedChanges> find_discarded_changes(const broker::CatalogCoun
 // A node that has only crashed and returned has no generation of its own, and drops a queue that the winner has
 // deleted.
 //
-// If a queue's owner may never republish, `self` becomes the owner in the returned definition. `stored_epoch`: the
-// highest epoch of any message that recovery found. After a power loss, the stored catalog may lag behind this epoch.
-// `is_current`: false if `former` comes from this node's disk, and so does not tell whether an owner is still there.
+// Every replica republishes, because none knows whether the owner's replica will survive. `stored_epoch`: the highest
+// epoch of any message that recovery found. After a power loss, the stored catalog may lag behind this epoch.
 std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former, const broker::CatalogImage& next,
-                                                  NodeId self, Epoch stored_epoch, bool is_current = true);
+                                                  NodeId self, Epoch stored_epoch);
 
 broker::DefinitionWrite divergent_queue_write(const DivergentQueue& queue);
 // Returns nothing if a record cannot be decoded.

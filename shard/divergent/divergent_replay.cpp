@@ -65,9 +65,12 @@ broker::DeclareQueue declaration_like(const broker::QueueDefinition& former, Vho
   queue.durable = former.durable;
   queue.auto_delete = former.auto_delete;
   queue.arguments = former.arguments;
+  queue.controls = former.controls;
   queue.owner = by.node;
   queue.declared_on = by.shard;
   queue.type = former.type;
+  // Clients may still declare the type that the queue had before a conversion.
+  if (former.group->is_converted) queue.group.edit().is_converted = true;
   if (former.partitioning->count != 0) queue.partitioning.edit().count = former.partitioning->count;
   return {std::move(queue)};
 }

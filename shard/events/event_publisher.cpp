@@ -113,6 +113,15 @@ Events describe(const broker::QueueCreated& change, const Names& names) {
                                          {"owner_pid", std::string_view(owner_text(queue->exclusive_owner))}}});
 }
 
+Events describe(const broker::QueueUpdated& change, const Names& names) {
+  const QueueDefinition* queue = names.queue(change.queue);
+  if (queue == nullptr || queue->is_hidden()) return {};
+  return single_event("queue.updated", {{{"name", std::string_view(queue->name)},
+                                         {"vhost", names.vhost(queue->vhost)},
+                                         {"arguments", queue->arguments},
+                                         {"paused", queue->is_paused()}}});
+}
+
 Events describe(const broker::QueueDeleted& change, const Names& names) {
   if (change.queue.is_hidden()) return {};
   return single_event("queue.deleted",

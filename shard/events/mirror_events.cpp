@@ -13,6 +13,7 @@
 namespace warren::shard {
 namespace {
 
+constexpr std::string_view kOwnerRestarted = "queue.owner.restarted";
 using Nodes = std::vector<NodeId>;
 
 // The failure of one node may affect every queue.
@@ -86,8 +87,7 @@ LogLine lost_copies_line(const broker::Catalog& catalog, const broker::QueueDefi
 }  // namespace
 
 std::vector<MirrorEvent> mirror_events(const broker::OwnerChanged& change) {
-  if (change.from == change.to)
-    return {{"queue.owner.restarted", change.to, "node {} remains the owner in a new epoch"}};
+  if (change.from == change.to) return {{kOwnerRestarted, change.to, "node {} remains the owner in a new epoch"}};
   return {{"queue.owner.changed", change.to, "node {} is the new owner"}};
 }
 
@@ -124,6 +124,8 @@ std::vector<std::string> mirror_log_lines(const broker::Catalog& catalog, const 
   for (const broker::Change& change : applied.changes) {
     const broker::QueueDefinition* queue = nullptr;
     for (const MirrorEvent& event : events_of(change, queue, catalog)) {
+      // A new generation gives an epoch also to the queues of the nodes that it has given up.
+      if (event.key == kOwnerRestarted && !catalog.node_running(event.node)) continue;
       if (lines.size() < kLinesMax)
         lines.push_back(mirror_log_line(event, *queue, catalog));
       else

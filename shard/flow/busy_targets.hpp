@@ -7,8 +7,8 @@
 
 namespace warren::shard {
 
-// A predicate that tells whether a queue is *busy*, meaning that a publish to it needs a node that is far behind. The
-// function object is empty if no queue is busy.
-using BusyTargets = std::function<bool(QueueId)>;
+// A predicate that tells whether a queue is *busy*, meaning that a publish to it needs a node that is far behind, or a
+// disk that does not respond. The function object is empty if no queue is busy.
+using BusyTargets = std::function<bool(QueueId, bool is_persistent)>;
 
 }  // namespace warren::shard

@@ -183,11 +183,25 @@ bool FlowControl::is_overwhelmed() const {
          exceeds(commands, 4 * parts_.settings.storage.job_bytes);
 }
 
+// A node that has just started knows of a hanging disk from the catalog before any heartbeat has reported it. This
+// node's own failed disk does not count, because dead-lettering may be what frees space on it.
+bool FlowControl::is_disk_stuck(const broker::NodeDefinition& node) const {
+  return stalled_disks_.contains(node.id) ||
+         (node.health == broker::NodeHealth::failed_disk && node.id != parts_.settings.identity.self);
+}
+
 BusyTargets FlowControl::busy_targets() const {
-  if (!parts_.windows.is_any_node_overwhelmed()) return {};
-  return [this](QueueId id) {
+  bool may_be_busy = parts_.windows.is_any_node_overwhelmed();
+  parts_.catalog.for_each_node([&](const broker::NodeDefinition& node) { may_be_busy |= is_disk_stuck(node); });
+  if (!may_be_busy) return {};
+  return [this](QueueId id, bool is_persistent) {
     const broker::QueueDefinition* queue = parts_.catalog.queue(id);
-    return queue != nullptr && parts_.windows.needs_overwhelmed_node(*queue, parts_.catalog);
+    if (queue == nullptr) return false;
+    // Credit does not protect a stalled disk from a sender that restarts, because each process has its own.
+    const bool is_stored = queue->survives_restart() && (is_persistent || queue->has_members());
+    const broker::NodeDefinition* owner = parts_.catalog.node(queue->owner);
+    if (is_stored && owner != nullptr && is_disk_stuck(*owner)) return true;
+    return parts_.windows.needs_overwhelmed_node(*queue, parts_.catalog);
   };
 }
 

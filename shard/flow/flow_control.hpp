@@ -47,7 +47,7 @@ class FlowControl {
   // behind.
   bool is_overwhelmed() const;
   // Returns a predicate for the queues that dead letters must wait for, because those queues need a node that is far
-  // behind. The predicate is valid as long as this object.
+  // behind or a stalled disk. The predicate is valid as long as this object.
   BusyTargets busy_targets() const;
   // Pauses or resumes publishers as needed. Call when congestion may have begun or ended, or a full window may have
   // room again.
@@ -90,6 +90,7 @@ class FlowControl {
   void update_alarms();
 
  private:
+  bool is_disk_stuck(const broker::NodeDefinition& node) const;
   bool has_own_disk_failed() const { return (alarms_.own() & broker::session::kDiskFailureAlarm) != 0; }
   bool is_full(const Destination& destination) const;
   std::string name_of(NodeId node) const;

@@ -25,6 +25,11 @@ constexpr Instant kCongestedDelay_ms = 10;
 // A waiting job looks this often for deleted queues and unreachable nodes.
 constexpr Instant kJobCheck_ms = 200;
 
+broker::ScanCursor job_start(const manage::MessageQuery& query) {
+  if (query.filter.only_position == 0) return {};
+  return {query.after_level, query.after_position};
+}
+
 }  // namespace
 
 MessageJob::MessageJob(std::uint64_t id, const broker::Queue& queue, manage::MessageQuery query, std::string user,
@@ -33,7 +38,7 @@ MessageJob::MessageJob(std::uint64_t id, const broker::Queue& queue, manage::Mes
       queue_(queue.messages().ref()),
       query_(std::move(query)),
       user_(std::move(user)),
-      scan_(std::in_place, id, queue, query_.filter),
+      scan_(std::in_place, id, queue, query_.filter, job_start(query_)),
       publisher_({static_cast<std::uint32_t>(id), 1}),
       next_batch_us_(now * 1000),
       total_(queue.stats().ready) {
@@ -69,7 +74,7 @@ void MessageJob::step(const JobContext& context, WorkBudget& work) {
     return scan_.reset();
   }
   finish_batch(context);
-  scanned_ = scan_->scanned();
+  scanned_ = scan_->scanned() - scan_->waiting_results();
   if (!is_permitted(context.catalog))
     error_ = fmt::format("user '{}' no longer has the required permission", access::name_in_account(user_));
   if (is_cancelled_ || !error_.empty() || is_complete()) return scan_.reset();
@@ -119,7 +124,7 @@ void MessageJob::select(broker::FoundMessage found, const JobContext& context) {
     return;
   }
   if (query_.action == JobAction::redrive) {
-    std::optional<broker::RedrivenMessage> redriven = broker::make_redriven(*found.message);
+    std::optional<broker::RedrivenMessage> redriven = broker::make_redriven(found.message);
     const broker::QueueDefinition* source = catalog.queue(queue_.id);
     if (redriven && source != nullptr) destination = catalog.find_queue(source->vhost, redriven->queue);
     if (destination == nullptr) {
@@ -127,6 +132,8 @@ void MessageJob::select(broker::FoundMessage found, const JobContext& context) {
       return;
     }
     found.message = std::move(redriven->message);
+  } else if (destination != nullptr && !query_.is_dry_run) {
+    found.message = broker::with_new_attempts(std::move(found.message), destination->name);
   }
   if (query_.is_dry_run) {
     ++done_;

@@ -11,6 +11,7 @@ LocalQueue::LocalQueue(const broker::QueueDefinition& definition, const broker::
       queue(broker::queue_type_info(definition.type).make(definition.ref, settings, now)),
       paged(queue->messages()),
       has_members(settings.has_members),
+      has_controls(definition.has_controls()),
       vhost(definition.vhost),
       is_delayed(definition.is_delayed()),
       is_exclusive(definition.exclusive()),

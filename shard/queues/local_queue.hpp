@@ -93,6 +93,7 @@ struct LocalQueue {
   bool is_resized = false;       // is in QueueHost::resized_
   bool has_lost_mirror = false;  // its last mirror was complete, and the policy still wants one
   bool has_members;
+  bool has_controls;  // as in the definition, when the settings were last applied
   // Copied from the definition, because the catalog no longer contains it when the queue's deletion is processed.
   VhostId vhost;
   bool is_delayed;

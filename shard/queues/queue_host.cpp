@@ -127,7 +127,7 @@ void QueueHost::sweep_queues(SweepScope scope, const Now& now, HostEffects effec
     queues_.for_each([](QueueId, const std::unique_ptr<LocalQueue>& hosted) { hosted->lacks_settings = true; });
   if (scope == SweepScope::rest)
     sweep_.work().refill();
-  else
+  else if (scope != SweepScope::added)
     sweep_.add_all();
   sweep_.run(queues_, [&](QueueId id) {
     LocalQueue* hosted = find(id);
@@ -135,6 +135,15 @@ void QueueHost::sweep_queues(SweepScope scope, const Now& now, HostEffects effec
     apply_policy(*hosted, now, effects);
     apply_peer_changes(*hosted, effects);
   });
+}
+
+void QueueHost::sweep_vhost(VhostId vhost, const Now& now, HostEffects effects) {
+  if (!sweep_.is_worth_adding(catalog_.limited_queue_count(vhost), queues_.size()))
+    return sweep_queues(SweepScope::changed, now, effects);
+  catalog_.for_each_queue_and_partition(vhost, [&](const broker::QueueDefinition& queue) {
+    if (find(queue.ref.id) != nullptr) sweep_.add(queue.ref.id);
+  });
+  sweep_queues(SweepScope::added, now, effects);
 }
 
 QueueHost::OpenQueue QueueHost::open(QueueId id, const HostEffects& effects) {

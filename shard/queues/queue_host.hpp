@@ -115,6 +115,8 @@ class QueueHost {
   // Applies changes of policies and peers to as many queues as the step's work budget allows. Every other queue catches
   // up before its next input, or in a later call. end_batch() must follow.
   void sweep_queues(SweepScope scope, const Now& now, HostEffects effects);
+  // Like sweep_queues() after a change of policies, but may leave out the queues of other vhosts.
+  void sweep_vhost(VhostId vhost, const Now& now, HostEffects effects);
   // The queue was deleted: cancels its consumers and drops its contents.
   void on_deleted(QueueId id, HostEffects effects);
   // Handles the controller's answer to a deletion that one of this shard's queues has proposed. end_batch() must

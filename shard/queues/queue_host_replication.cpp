@@ -96,10 +96,11 @@ void QueueHost::reconcile_as_owner(const broker::QueueDefinition& definition, co
   update_replicator(*hosted, definition, effects);
   if (hosted->candidate() == nullptr) elections_.report_unsynced_promotion(id);
   elections_.update_release(*hosted, definition);
-  // A conversion changes its type, and a new slot map its role among the partitions.
+  // A conversion changes its type, a new slot map its role among the partitions, and an operator its controls.
+  const bool had_members = std::exchange(hosted->has_members, definition.has_members());
+  const bool had_controls = std::exchange(hosted->has_controls, definition.has_controls());
   const bool may_have_changed =
-      std::exchange(hosted->has_members, definition.has_members()) != definition.has_members() ||
-      definition.is_partition();
+      had_members != hosted->has_members || definition.is_partition() || had_controls || hosted->has_controls;
   hosted->lacks_settings |= may_have_changed;
   if (may_have_changed) apply_policy(*hosted, now, effects);
   check_preferred_owner(*hosted, now);

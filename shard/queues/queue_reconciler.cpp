@@ -12,18 +12,6 @@ namespace {
 // The new log counts as complete after this time.
 constexpr Instant kNewLogTimeout_ms = 10'000;
 
-// The owner and its mirrors have the same divergent messages, and only one node should republish them. So a mirror
-// leaves them to the owner, by emptying its own record. But each node discards the log at another entry, and the owner
-// may never have learned that it is the owner. The mirror relies on it only if replication or a message in the last
-// epoch shows that it knows; otherwise the messages may arrive twice.
-void leave_to_owner(DivergentQueue& queue, NodeId self, Position next_position, bool is_replicating) {
-  const broker::QueueDefinition& definition = queue.definition;
-  const Epoch last = broker::epoch_of(next_position - 1);
-  if (definition.owner == self || (last != definition.ref.epoch && !is_replicating)) return;
-  queue.epochs.clear();
-  queue.is_new = false;
-}
-
 // A stamp from a discarded epoch may be higher than the winner's, but says nothing about the winner's messages. The
 // copy must count as damaged, or it could win an election.
 bool has_divergent_stamp(const DivergentQueue& queue, const broker::CopyState& state) {
@@ -156,8 +144,6 @@ void QueueReconciler::set_aside(std::vector<DivergentQueue> divergent, const Now
   for (DivergentQueue& queue : divergent) {
     const std::optional<broker::CopyState> state = queues_.copy_state(queue.definition.ref.id);
     const bool is_stamp_void = state && has_divergent_stamp(queue, *state);
-    if (const mirror::Mirror* copy = queues_.mirrors().find(queue.definition.ref.id))
-      leave_to_owner(queue, settings_.identity.self, copy->meta().next_position, copy->is_replicating());
     if (is_stamp_void) queues_.mark_damaged(queue.definition, effects);
     replay_.add(queues_.set_aside(std::move(queue), effects), now, effects);
   }
@@ -174,7 +160,6 @@ HeldMessages& QueueReconciler::set_aside(DivergentQueue queue, std::vector<broke
       found->copy.trust = broker::Trust::damaged;
       wal_tracker_.records().stamp(id, found->copy);
     }
-    leave_to_owner(queue, settings_.identity.self, found->meta.next_position, false);
     divergent = take_divergent(*found, queue);
   }
   for (const broker::ChunkMeta& meta : divergent.chunks) queues_.paging().bodies().restore(meta);

@@ -50,7 +50,8 @@ class QueueReconciler {
     for (const broker::QueueDefinition& queue : action.queues) queues_.keep_as_copy(queue, effects);
   }
   void execute(const ApplyPolicies& action, const Now& now, HostEffects effects) {
-    queues_.sweep_queues(action.to_all ? SweepScope::all : SweepScope::changed, now, effects);
+    if (action.to_all) queues_.sweep_queues(SweepScope::all, now, effects);
+    for (const VhostId vhost : action.vhosts) queues_.sweep_vhost(vhost, now, effects);
   }
   void execute(const TransferQueues&, const Now& now, HostEffects effects) { queues_.transfer_all(now, effects); }
   void execute(const CompareGenerations& action, const Now& now, HostEffects effects);

@@ -16,6 +16,7 @@ namespace warren::shard {
 enum class SweepScope : std::uint8_t {
   changed,  // policies were set or cleared
   all,      // definitions may have changed too
+  added,    // only the queues that were passed to QueueSweep::add()
   rest,     // nothing has changed: continues the sweep, with a new budget
 };
 
@@ -45,6 +46,11 @@ class QueueSweep {
   bool idle() const { return unvisited_.empty() && !is_due_; }
   void add_all() { is_due_ = true; }
   void add(QueueId queue) { unvisited_.push_back(queue); }
+  // Whether adding so many queues one by one is much cheaper than a sweep of all hosted queues.
+  bool is_worth_adding(std::size_t count, std::size_t hosted) const {
+    constexpr std::size_t kSweptPerAdded = 8;
+    return !is_due_ && count * kSweptPerAdded < hosted && unvisited_.size() < 2 * hosted;
+  }
   void add(const PeerEvent& change) {
     changes_.push_back(change);
     add_all();

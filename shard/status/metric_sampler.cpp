@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "broker/catalog/cluster_name.hpp"
 #include "cluster/controller/status/alarm_text.hpp"
 #include "manage/nodes/cluster_status.hpp"
 #include "manage/replication/member_state.hpp"
@@ -18,6 +19,9 @@ void sample_queue(const Shard& shard, QueueId id, const Now& now, manage::Metric
   const broker::QueueStats stats = shard.queues().queue(id).stats();
   manage::QueueListing queue{shard.catalog(), *definition, &stats};
   queue.traffic = shard.queues().traffic(id);
+  queue.queue = &shard.queues().queue(id);
+  queue.breakdown = queue.queue->breakdown();
+  WorkBudget::spend_from_all(stats.unacked);
   queue.backlog = manage::measure_backlog(shard.queues().queue(id), stats, queue.traffic, now);
   if (definition->is_delayed())
     samples.add(manage::DelayedStats{queue});
@@ -145,14 +149,13 @@ manage::DamageCounts damage_counts(const Shard& shard) {
   return counts;
 }
 
-manage::NodeStats node_stats(const Shard& shard, manage::ProcessStatus process, std::string cluster_name) {
+manage::NodeStats node_stats(const Shard& shard, manage::ProcessStatus process, std::string_view cluster_name) {
   manage::NodeStats object;
   object.process = std::move(process);
   object.process.alarms = cluster::alarm_names(shard.own_alarms());
   object.alarms_raised = shard.alarms_raised();
   object.process.health = manage::health_of(shard.catalog().find_node(object.process.node));
-  object.cluster_name = shard.catalog().cluster_name();
-  if (object.cluster_name.empty()) object.cluster_name = std::move(cluster_name);
+  object.cluster_name = broker::cluster_name_of(shard.catalog(), cluster_name);
   object.cluster_id = cluster_id(shard.catalog(), object.cluster_name);
   const cluster::Controller* controller = shard.controller();
   if (controller == nullptr) return object;

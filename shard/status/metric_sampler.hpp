@@ -37,7 +37,7 @@ class MetricSampler {
 manage::DamageCounts damage_counts(const Shard& shard);
 
 // Returns the node-level metrics; call it on shard 0. `process`: the process status, to which this function adds the
-// alarms and health. `cluster_name`: the default, used if no cluster name was set.
-manage::NodeStats node_stats(const Shard& shard, manage::ProcessStatus process, std::string cluster_name);
+// alarms and health. `cluster_name`: the node's setting, which may be empty.
+manage::NodeStats node_stats(const Shard& shard, manage::ProcessStatus process, std::string_view cluster_name);
 
 }  // namespace warren::shard

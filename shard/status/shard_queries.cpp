@@ -106,6 +106,7 @@ void add_exchange_counts(const manage::ShardQuery& query, const broker::Catalog&
   const bool holds = delayed != nullptr && queues.has(delayed->definition.ref.id);
   if (counts == nullptr && !holds) return;
   if (!query.name.empty() && exchange->definition.name != query.name) return;
+  if (!query.includes(exchange->definition.name)) return;
   WorkBudget::spend_from_all(kCountRowUnits);
   manage::Row& row = rows.emplace_back(exchange_count_row(query.samples, counts));
   row.cells["vhost"] = manage::vhost_name(catalog, exchange->definition.vhost);
@@ -171,7 +172,8 @@ void ShardQueries::start_listing(Listing started, const broker::Catalog& catalog
   Listing& listing = listings_.emplace_back(std::move(started));
   if (listing.query.kind == manage::QueryKind::vhost_counts) {
     catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-      if (listing.query.name.empty() || vhost.name == listing.query.name) listing.vhosts.push_back(vhost.id);
+      const bool is_named = listing.query.name.empty() || vhost.name == listing.query.name;
+      if (is_named && listing.query.includes(vhost.name)) listing.vhosts.push_back(vhost.id);
     });
   } else if (listing.query.kind == manage::QueryKind::exchange_counts) {
     listing.rows.push_back(exchange_count_row(listing.query.samples, nullptr));
@@ -202,9 +204,11 @@ void ShardQueries::examine_queue(Listing& listing, const broker::Catalog& catalo
   if (queues.has(id)) {
     const broker::Queue& queue = queues.queue(id);
     const manage::Backlog backlog = manage::measure_backlog(queue, queue.stats(), queues.traffic(id), now);
-    manage::find_queue_problems({catalog, *definition, queue, queues.traffic(id), sessions.counts().interval(),
-                                 now.wall_s, backlog, now.instant_ms},
-                                listing.problems);
+    const manage::ExaminedQueue examined{
+        catalog,    *definition, queue,         queues.traffic(id), sessions.counts().interval(),
+        now.wall_s, backlog,     now.instant_ms};
+    manage::find_queue_problems(examined, listing.problems);
+    listing.loops.add_queue(examined);
     if (backlog.is_stalled) listing.stalled.add_queue(id);
     std::map<SessionRef, std::uint64_t> unacked;
     queue.count_unacked(unacked);
@@ -241,6 +245,7 @@ bool ShardQueries::visit_next(Listing& listing, const broker::Catalog& catalog, 
                                           listing.started};
       if (query.kind == manage::QueryKind::problems) {
         listing.stalled.add_session(listed);
+        listing.loops.add_session(listed);
         manage::find_session_problems(listed, listing.problems);
       } else {
         listing.of_session.add_rows(query, listed, work, listing.rows);
@@ -287,6 +292,7 @@ void ShardQueries::continue_listings(const broker::Catalog& catalog, const Queue
     }
     listing.problems.append_rows(listing.rows);
     listing.stalled.append_rows(listing.rows);
+    listing.loops.append_rows(listing.rows);
     results_.push_back({listing.query_id, std::move(listing.rows)});
     listings_.pop_front();
   }

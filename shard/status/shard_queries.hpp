@@ -10,6 +10,7 @@
 #include "manage/core/problem.hpp"
 #include "manage/nodes/memory_holders.hpp"
 #include "manage/nodes/node_cells.hpp"
+#include "manage/queues/requeue_loops.hpp"
 #include "manage/queues/stalled_consumers.hpp"
 #include "shard/events/timeline.hpp"
 #include "shard/messages/message_inspector.hpp"
@@ -61,6 +62,7 @@ class ShardQueries {
     Instant started = 0;  // the reference time for delivery ages, so that rows from all steps sort consistently
     manage::MemoryHolders holders = {};
     manage::StalledConsumers stalled = {};
+    manage::RequeueLoops loops = {};
   };
 
   void start_listing(Listing started, const broker::Catalog& catalog, const QueueHost& queues,

@@ -72,6 +72,7 @@ void QueueManifest::put_queue(const broker::QueueDefinition& queue, const broker
     entry.vhost = kOtherNodesVhost;
     entry.name = std::to_string(queue.ref.id.value);
     entry.arguments = fixed_arguments(queue.arguments);
+    if (queue.has_controls()) entry.controls.edit().former_arguments = {};
     entry.lacks_arguments |= entry.arguments.size() != queue.arguments.size();
   }
   put(broker::vhost_key(vhost.id), broker::encode(vhost), kept);

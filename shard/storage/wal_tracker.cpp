@@ -56,13 +56,12 @@ void WalTracker::ensure_buffer() {
 bool WalTracker::needs_sync() const {
   if (has_durable_definitions_ || !confirms_.empty()) return true;
   // Replication waits for writes with a stamp, and the store for those that must precede its next job.
-  if (!records_.stamps().empty() || records_.must_precede_store()) return true;
-  const auto enqueues = [](const broker::WalRecordWriter::TouchedQueue& queue) { return queue.first != 0; };
-  return !records_.direct_runs().empty() || std::ranges::any_of(records_.touched(), enqueues);
+  return !records_.stamps().empty() || records_.must_precede_store();
 }
 
 std::uint64_t WalTracker::awaited_items() const {
-  std::uint64_t items = has_durable_definitions_ ? 1 : 0;
+  if (!needs_sync()) return 0;
+  const std::uint64_t items = has_durable_definitions_ ? 1 : 0;
   return items + (records_.begun() ? records_.enqueue_count() : 0);
 }
 

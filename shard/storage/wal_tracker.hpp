@@ -83,11 +83,11 @@ class WalTracker {
   broker::WalRecordWriter& records() { return records_; }
   // The number of the WAL write that will contain the records being collected now.
   WriteNumber next_write() const { return last_write_ + 1; }
-  // Whether the current write needs an fsync soon. Transient definitions do not, nor do the deliveries and acks of an
-  // unmirrored queue: losing those in a power failure only causes redeliveries.
+  // Whether something waits for the fsync of the current write. Nothing waits for transient definitions, nor in an
+  // unmirrored queue for deliveries, acks and messages that were published without confirms.
   bool needs_sync() const;
   // The number of messages in the current write, plus one if it has definitions that need an fsync. Each of them
-  // probably has a client that waits, and that will send more once it is durable.
+  // probably has a client that waits, and that will send more once it is durable. Zero unless needs_sync().
   std::uint64_t awaited_items() const;
   // Returns the collected records as one WAL write, if there are any. Their confirms wait until that write is durable.
   std::optional<SplicedBytes> take_write();

@@ -7,6 +7,7 @@
 
 #include "amqp/reply_codes.hpp"
 #include "broker/queue/arguments.hpp"
+#include "broker/queue/control_arguments.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "shovel/close_cause.hpp"
 #include "shovel/links/headers.hpp"
@@ -132,7 +133,7 @@ class MigrationLink final : public Link {
                    .name = queue->name,
                    .is_stream = queue->type == broker::QueueType::stream,
                    .uses_get = queue->auto_delete,
-                   .may_requeue = !queue->has_members(),
+                   .may_requeue = !queue->has_members() && !settings.counts_deliveries(),
                    .is_limited = has_length_limit(environment().catalog, *queue),
                    .is_partitioned = queue->is_partition() && (is_outbound() || migration_.is_peer_warren),
                    .expires = settings.expires_ms.has_value(),
@@ -201,7 +202,7 @@ class MigrationLink final : public Link {
     amqp::QueueDeclare same{.queue = queue->name,
                             .durable = queue->durable,
                             .auto_delete = queue->auto_delete,
-                            .arguments = queue->arguments};
+                            .arguments = broker::portable_arguments(*queue)};
     same.arguments.set("x-queue-type", broker::queue_type_name(queue->type));
     declare(
         source(), same, [then](const amqp::QueueDeclareOk&) { then(); },

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/queue/control_arguments.hpp"
 #include "shovel/links/headers.hpp"
 #include "shovel/links/links.hpp"
 
@@ -23,11 +24,13 @@ class QueueLink final : public Link {
     if (queue == nullptr) return fail("the queue was deleted");
     relay().set_address({"", queue->name});
     // Never auto-delete: the link cancels its consumer whenever it has enough.
-    ensure_queue(source(), {.queue = plan().key.source, .durable = queue->durable, .arguments = queue->arguments},
-                 [this](std::uint32_t) {
-                   set_running();
-                   check_at_ = now();
-                 });
+    ensure_queue(
+        source(),
+        {.queue = plan().key.source, .durable = queue->durable, .arguments = broker::portable_arguments(*queue)},
+        [this](std::uint32_t) {
+          set_running();
+          check_at_ = now();
+        });
   }
 
   Instant poll() override {

@@ -153,6 +153,8 @@ tests:
       - {series: 'rabbitmq_process_max_fds{job="warren", instance="c"}', values: 1000x60}
       - {series: 'rabbitmq_queue_members{job="warren", instance="a"}', values: 6x60}
       - {series: 'rabbitmq_queue_members_in_sync{job="warren", instance="a"}', values: 5x60}
+      - {series: 'rabbitmq_queue_mirrors_unsynchronised{job="warren", instance="a"}', values: 2x60}
+      - {series: 'rabbitmq_queue_mirrors_unsynchronised{job="warren", instance="c"}', values: 0x60}
       - {series: 'rabbitmq_link_up{job="warren", instance="a", vhost="/", kind="shovel", name="down"}', values: 0x60}
       - {series: 'rabbitmq_link_up{job="warren", instance="c", vhost="/", kind="shovel", name="up"}', values: 1x60}
       - {series: 'rabbitmq_exchange_delayed_overdue_seconds{job="warren", instance="a", vhost="/", exchange="late"}', values: 11x60}
@@ -170,6 +172,7 @@ tests:
           - {labels: '{alertname="WarrenNodeDraining", instance="a"}', value: 1}
           - {labels: '{alertname="WarrenFileDescriptorsLow", instance="a"}', value: 1}
           - {labels: '{alertname="WarrenMemberNotInSync"}', value: 1}
+          - {labels: '{alertname="WarrenMirrorNotInSync", instance="a"}', value: 1}
           - {labels: '{alertname="WarrenForwardingDown"}', value: 1}
           - {labels: '{alertname="WarrenDelayedMessagesOverdue"}', value: 1}
 

@@ -1,11 +1,14 @@
 """Tasks of the Celery tests, and the settings of worker and client."""
 
+import os
+import signal
 import time
 
 from celery import Celery
 from kombu import Exchange, Queue
 
 NAME = "celery-tests"
+POISON_QUEUE = f"{NAME}.poison"
 
 app = Celery(__name__, backend="rpc://")
 app.conf.update(
@@ -56,3 +59,10 @@ def slow(self, started_file):
         file.write("started\n")
     time.sleep(2)
     return self.request.delivery_info["redelivered"]
+
+
+@app.task(acks_late=True, reject_on_worker_lost=True, ignore_result=True)
+def kill_worker(started_file):
+    with open(started_file, "a") as file:
+        file.write("started\n")
+    os.kill(os.getpid(), signal.SIGKILL)

@@ -1,6 +1,7 @@
 """Celery with a real worker and results over the broker, and kombu alone."""
 
 import contextlib
+import json
 import os
 import subprocess
 import sys
@@ -11,8 +12,10 @@ from celery import chain, group
 from kombu import Connection, Consumer, Exchange, Producer, Queue
 
 from tests.clients import celery_tasks
-from tests.clients.celery_tasks import NAME, add, app, fail, flaky, length, now, slow
+from tests.clients.celery_tasks import NAME, POISON_QUEUE, add, app, fail, flaky, kill_worker, length, now, slow
 from tests.support.amqp.expectations import unique
+from tests.support.backlogs import depth
+from tests.support.mirrored import await_mirrors, policy
 from tests.support.paths import ROOT
 from tests.support.waiting import wait_for
 
@@ -27,13 +30,12 @@ def url_of(broker):
 
 
 @contextlib.contextmanager
-def running_worker(name, *pool):
+def worker_process(url, name, queues, *pool):
     """pytest shows the output of the worker if a test fails."""
-    command = [sys.executable, "-m", "celery", "-A", celery_tasks.__name__, "-b", app.conf.broker_url, "worker"]
-    command += ["-n", f"{name}@here", *pool, "-Q", f"{NAME},{NAME}.topic", "-l", "INFO"]
+    command = [sys.executable, "-m", "celery", "-A", celery_tasks.__name__, "-b", url, "worker"]
+    command += ["-n", f"{name}@here", *pool, "-Q", queues, "-l", "INFO"]
     process = subprocess.Popen(command, cwd=ROOT, env={**os.environ, "C_FORCE_ROOT": "1"})
     try:
-        wait_for(lambda: app.control.ping([f"{name}@here"], timeout=0.5), WITHIN, f"the worker {name} responds")
         yield process
     finally:
         # SIGTERM comes first, because a killed worker leaves the processes of its pool running.
@@ -42,6 +44,13 @@ def running_worker(name, *pool):
             process.wait(10)
         except subprocess.TimeoutExpired:
             process.kill()
+
+
+@contextlib.contextmanager
+def running_worker(name, *pool):
+    with worker_process(app.conf.broker_url, name, f"{NAME},{NAME}.topic", *pool) as process:
+        wait_for(lambda: app.control.ping([f"{name}@here"], timeout=0.5), WITHIN, f"the worker {name} responds")
+        yield process
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -123,6 +132,23 @@ def test_task_of_a_killed_worker_is_redelivered(tmp_path):
     app.control.add_consumer(NAME, destination=["first@here"], reply=True)
     assert pending.get(timeout=WITHIN) is True
     assert started.read_text() == "started\n" * 2
+
+
+def test_task_that_kills_its_worker_is_parked(cluster, tmp_path):
+    """A task that kills its worker is parked on a mirrored queue, while Celery declares the queue as before."""
+    a, b = cluster.form("disc", "disc")
+    policy(a, pattern=f"^{POISON_QUEUE}", ha_sync_mode="automatic")
+    parked, started = f"{POISON_QUEUE}.parked", tmp_path / "started"
+    for queue in (POISON_QUEUE, parked):
+        a.declare(queue=queue, durable=True)
+        await_mirrors(a, "a", "b", queue=queue)
+    changes = {"x-delivery-limit": 2, "x-dead-letter-exchange": "", "x-dead-letter-routing-key": parked}
+    a.ctl("update_queue", POISON_QUEUE, json.dumps(changes))
+    with worker_process(url_of(b), "poisoned", POISON_QUEUE, "-c", "1"), app.connection_for_write(url_of(b)) as connection:
+        kill_worker.apply_async((str(started),), queue=POISON_QUEUE, connection=connection)
+        wait_for(lambda: depth(a, parked) == 1, 3 * WITHIN, "the task is parked")
+    assert started.read_text() == "started\n" * 3
+    assert depth(a, POISON_QUEUE) == 0
 
 
 def test_kombu_producer_reaches_a_consumer(broker):

@@ -21,6 +21,7 @@ OTHER_READS = [
     ("get_queue", "stream"),
     ("get_queue", "parts"),
     ("get_exchange", "later"),
+    ("list_exchange_sources", "amq.direct"),
     ("list_unacked", "other"),
     ("list_partitions", "parts"),
     ("list_members", "x"),
@@ -104,6 +105,7 @@ def test_lists_have_the_described_pages_and_fields(api):
 
 
 def test_every_field_of_an_object_has_its_described_type(api):
+    succeeds(api, "declare_queue", {"arguments": {"x-dead-letter-exchange": "amq.direct"}}, "source")
     reads = [(route_id,) for route_id, (method, _, _) in ROUTES.items() if method == "GET"] + OTHER_READS
     reads += [(f"get_{kind}", call(api, f"list_{kind}s").json[0]["name"]) for kind in ("connection", "channel", "node")]
     seen = set()

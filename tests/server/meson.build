@@ -15,6 +15,7 @@ server_tests = files(
   'client_handshakes_test.cpp',
   'client_pacing_test.cpp',
   'descriptor_limit_test.cpp',
+  'disk/bystanders_test.cpp',
   'disk/disk_calls_test.cpp',
   'disk/folder_checks_test.cpp',
   'disk/store_writer_test.cpp',

@@ -32,6 +32,8 @@ SIMULATORS = {
     "shovels": "cluster-sim --mix shovels",
     "swarm": "cluster-sim --mix swarm",
     "splits": "cluster-sim --mix splits",
+    "forced": "cluster-sim --mix forced",
+    "controls": "cluster-sim --mix controls",
     "elastic": "cluster-sim --mix elastic",
     "pauses": "cluster-sim --mix pauses",
     "overload": "cluster-sim --mix overload",
@@ -41,8 +43,8 @@ SIMULATORS = {
 }
 # Seeds per simulator when the command line names none. They take one to two minutes of CPU time.
 USUAL_COUNTS = {"node": 400, "raft": 400, "cluster": 120, "membership": 60, "mirrors": 80, "failovers": 30, "partitions": 30}
-USUAL_COUNTS |= {"registry": 30, "quorum": 30, "disks": 50, "shovels": 40, "swarm": 320, "elastic": 90, "pauses": 200}
-USUAL_COUNTS |= {"overload": 200, "everyday": 120, "retries": 150, "splits": 100, "remedies": 100}
+USUAL_COUNTS |= {"registry": 30, "quorum": 30, "disks": 50, "shovels": 40, "swarm": 260, "elastic": 90, "pauses": 200}
+USUAL_COUNTS |= {"overload": 200, "everyday": 120, "retries": 150, "splits": 70, "forced": 40, "remedies": 100, "controls": 80}
 # The most seeds that the search for one mutant tries.
 SEARCHED_SEEDS_MAX = 6000
 SEEDS_PER_PROCESS = 10

@@ -52,6 +52,8 @@ class CommandLineParser {
   std::optional<UsageError> fill_arguments(const PasswordReader& read_password) {
     std::size_t next = 0;
     for (const Argument& argument : invocation_.operation->arguments) {
+      // --pattern takes the place of the name.
+      if (argument.name == "queue" && invocation_.arguments.contains("pattern") && positional_.size() == 1) continue;
       if (argument.presence == Presence::rest) {
         fill_rest(argument.name, next);
         next = positional_.size();

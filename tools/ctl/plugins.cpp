@@ -129,6 +129,8 @@ class PluginCommand {
         fmt::format("The following plugins have been {}:\n  {}",
                     name == "disable" ? "disabled (their features are built in and remain available)" : "enabled",
                     joined(named_, "\n  ")));
+    if (name != "disable" && named_.contains(manage::kDeduplicationPlugin))
+      print_progress("Warren deduplicates on queues. The exchange type x-message-deduplication is not supported.");
     if (name != "disable" && named_.contains("rabbitmq_prometheus"))
       print_progress("Unless it is configured, the metrics port accepts other hosts after the node's next start.");
     return manage::kOk;

@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <numeric>
 #include <utility>
 #include <vector>
 
+#include "base/text/words.hpp"
 #include "manage/protocol/subjects.hpp"
 #include "tools/ctl/commands.hpp"
 #include "tools/ctl/common_options.hpp"
@@ -47,22 +47,6 @@ std::string roff_options(std::span<const Option> options) {
     text += fmt::format(".TP\n.B {}{}\n{}\n", roff(option_usage(option)),
                         option.letter == 0 ? "" : fmt::format(", \\-{}", option.letter), roff(option.meaning));
   return text;
-}
-
-// Levenshtein distance.
-std::size_t distance(std::string_view a, std::string_view b) {
-  std::vector<std::size_t> row(b.size() + 1);
-  std::iota(row.begin(), row.end(), 0u);
-  for (std::size_t i = 0; i < a.size(); ++i) {
-    std::size_t diagonal = row[0];
-    row[0] = i + 1;
-    for (std::size_t j = 0; j < b.size(); ++j) {
-      const std::size_t changed = diagonal + (a[i] == b[j] ? 0 : 1);
-      diagonal = row[j + 1];
-      row[j + 1] = std::min({changed, row[j] + 1, diagonal + 1});
-    }
-  }
-  return row[b.size()];
 }
 
 std::string columns_of(const Operation& operation) {
@@ -143,8 +127,9 @@ std::string unknown_command(std::string_view program, std::string_view command) 
   const std::string message = fmt::format("\nCommand '{}' not found. \n", command);
   if (command.size() > kLongestLook) return message + usage(program);
   const auto nearest = std::ranges::min_element(
-      commands_of(program), {}, [&](const Operation& operation) { return distance(command, operation.name); });
-  if (distance(command, nearest->name) > std::max<std::size_t>(2, command.size() / 4)) return message + usage(program);
+      commands_of(program), {}, [&](const Operation& operation) { return edit_distance(command, operation.name); });
+  if (edit_distance(command, nearest->name) > std::max<std::size_t>(2, command.size() / 4))
+    return message + usage(program);
   return message + fmt::format("Did you mean '{}'?\n", nearest->name);
 }
 

@@ -10,6 +10,7 @@
 #include "broker/catalog/assignment/epoch_numbers.hpp"
 #include "broker/catalog/assignment/partitions.hpp"
 #include "broker/queue/arguments.hpp"
+#include "broker/queue/control_arguments.hpp"
 #include "broker/queue/queue_types.hpp"
 
 namespace warren::broker {
@@ -73,6 +74,8 @@ CheckError check_convertible(const ReplicatedCatalog& catalog, const QueueDefini
     return refusal("a quorum queue must be durable, and cannot be exclusive or auto-delete");
   if (auto checked = check_arguments(queue.name, vhost, converted_arguments(queue.arguments, type)); !checked)
     return refusal(checked.error().text);
+  if (type == QueueType::classic && has_redelivery_arguments(queue.arguments))
+    if (CheckError error = check_feature(catalog, kQueueControls)) return refusal(error->text);
   if (const std::string_view key = lost_protection(catalog, queue, type); !key.empty())
     return refusal("its policy does not apply to " + std::string(queue_type_name(type)) +
                    " queues, so it would lose '" + std::string(key) +
@@ -172,7 +175,7 @@ void ReplicatedCatalog::MemberCommands::convert(QueueRecord& queue, QueueType ty
   const std::size_t first = changes_.size();
   QueueDefinition& definition = queue.definition;
   definition.type = type;
-  catalog_.topology_.set_arguments(queue, converted_arguments(definition.arguments, type));
+  catalog_.topology_.set_arguments(queue, converted_arguments(definition.arguments, type), definition.controls);
   definition.group.edit() = {.is_converted = true};
   queue.policy = {};
   MemberRoles roles(definition);

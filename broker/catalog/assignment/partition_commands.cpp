@@ -107,6 +107,7 @@ void ReplicatedCatalog::PartitionCommands::add_partition(QueueRecord& first) {
   added.name = model.name;
   added.durable = model.durable;
   added.arguments = model.arguments;
+  added.controls = model.controls;
   added.type = model.type;
   if (model.group->wanted_size != 0) added.group.edit().wanted_size = model.group->wanted_size;
   if (model.group->has_default_type) added.group.edit().has_default_type = true;

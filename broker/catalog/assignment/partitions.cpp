@@ -1,6 +1,7 @@
 #include "broker/catalog/assignment/partitions.hpp"
 
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -25,6 +26,14 @@ std::string_view obstacle_of(const QueueDefinition& queue, FeatureLevel level) {
   // Every partition has a copy of them.
   if (amqp::encoded_size(queue.arguments) > 1024) return "its arguments are larger than 1024 bytes";
   return {};
+}
+
+// The partitions in use, and the retired ones that still have messages of the slots that they hand over.
+std::size_t delivering_partitions(const Partitioning& state) {
+  std::set<PartitionNumber> retired;
+  for (const SlotRange& range : state.slots->ranges)
+    if (range.hand_over != 0 && range.source >= state.count) retired.insert(range.source);
+  return state.count + retired.size();
 }
 
 }  // namespace
@@ -80,13 +89,15 @@ void add_partition_settings(const ReplicatedCatalog& catalog, const QueueDefinit
                             QueueSettings& settings) {
   settings.expires_ms.reset();
   const QueueDefinition* first = catalog.queue(partition.partitioning->first);
-  if (first == nullptr) return;
+  // After a split brain, the partition may be of a queue that the winner has never partitioned.
+  if (first == nullptr || !first->is_partition()) return;
   const Partitioning& state = *first->partitioning;
   PartitionRole role{partition.name, partition.partitioning->number, state.slots};
   if (const NodeDefinition* owner = catalog.node(partition.owner)) role.incarnation = owner->incarnation;
   catalog.for_each_node([&](const NodeDefinition& node) {
     if ((node.running || node.may_return) && node.kind != NodeKind::witness) role.nodes.push_back(node.id);
   });
+  if (settings.delivery_rate) *settings.delivery_rate /= static_cast<double>(delivering_partitions(state));
   role.count = state.count;
   role.owner = partition.owner;
   settings.partition = std::make_shared<const PartitionRole>(std::move(role));

@@ -317,6 +317,16 @@ void fields(IsCommand<ConvertQueue> auto& command, auto& visit) {
   visit.choice(2, command.type, QueueType::delayed);
 }
 
+void fields(IsCommand<UpdateQueue> auto& command, auto& visit) {
+  visit.number(1, command.queue.value);
+  visit.table(2, command.changes);
+}
+
+void fields(IsCommand<SetPaused> auto& command, auto& visit) {
+  visit.number(1, command.queue.value);
+  visit.number(2, command.since_s);
+}
+
 // ---- validation that does not need the catalog ----
 
 bool is_name(const std::string& text) { return text.size() <= limits::kShortStringBytesMax; }
@@ -386,6 +396,8 @@ constexpr CommandTag tag_of(const SetDecommissioning&) { return CommandTag::set_
 constexpr CommandTag tag_of(const EndLogin&) { return CommandTag::end_login; }
 constexpr CommandTag tag_of(const SetMember&) { return CommandTag::set_member; }
 constexpr CommandTag tag_of(const ConvertQueue&) { return CommandTag::convert_queue; }
+constexpr CommandTag tag_of(const UpdateQueue&) { return CommandTag::update_queue; }
+constexpr CommandTag tag_of(const SetPaused&) { return CommandTag::set_paused; }
 constexpr CommandTag tag_of(const SetProgress&) { return CommandTag::set_progress; }
 
 template <class Kind>

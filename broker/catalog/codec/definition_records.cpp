@@ -162,6 +162,12 @@ void fields(IsOne<RetainedCopies> auto& copies, Visitor& visit) {
   retained_fields(46, copies, visit);
 }
 
+template <class Visitor>
+void fields(IsOne<QueueControls> auto& controls, Visitor& visit) {
+  visit.number(48, controls.paused_at_s);
+  visit.table(49, controls.former_arguments);
+}
+
 void sparse_fields(const auto& sparse, CatalogFieldWriter& visit) { fields(*sparse, visit); }
 void sparse_fields(auto& sparse, CatalogFieldReader& visit) {
   auto read = *sparse;
@@ -224,6 +230,7 @@ void fields(IsOne<QueueDefinition> auto& queue, Visitor& visit) {
   // Field 44 is reserved.
   visit.number(45, queue.unmirrored_epoch.value);
   sparse_fields(queue.retained, visit);
+  sparse_fields(queue.controls, visit);
 }
 
 // Writes the type plus one; zero means none.

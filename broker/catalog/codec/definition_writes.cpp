@@ -19,6 +19,7 @@ class Writer {
   }
   void operator()(const OwnerChanged& change) { (*this)(QueueCreated{change.queue}); }
   void operator()(const MirrorsChanged& change) { (*this)(QueueCreated{change.queue}); }
+  void operator()(const QueueUpdated& change) { (*this)(QueueCreated{change.queue}); }
   void operator()(const PartitionsChanged& change) { (*this)(QueueCreated{change.queue}); }
   void operator()(const QueueDeleted& change) { erase(queue_key(change.queue.ref.id)); }
   void operator()(const ExchangeCreated& change) {

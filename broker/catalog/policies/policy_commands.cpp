@@ -21,17 +21,16 @@ constexpr std::int64_t kReassignmentUnits = 500'000;
 constexpr std::int64_t kMirroredQueueUnits = 4000;
 
 std::vector<QueueRecord*> queues_to_reassign(const Topology& topology, const VhostDefinition& vhost) {
-  // Where ids are dense, trying the next ones gives the same result as a scan of all queues for each part.
+  // Where ids are dense, trying the next ones gives the same result as a scan of the vhost's queues for each part.
   constexpr std::uint64_t kTriedIdsMax = 4 * limits::kReassignedPerCommandMax;
+  const bool is_large = topology.record_count(vhost.id) > kTriedIdsMax;
   std::vector<QueueRecord*> next;
-  for (std::uint64_t tried = 0; tried < kTriedIdsMax && topology.record_count() > kTriedIdsMax; ++tried) {
+  for (std::uint64_t tried = 0; is_large && tried < kTriedIdsMax; ++tried) {
     QueueRecord* queue = topology.queue(QueueId(vhost.reassign_from.value + tried));
     if (queue != nullptr && queue->definition.vhost == vhost.id) next.push_back(queue);
     if (next.size() == limits::kReassignedPerCommandMax) return next;
   }
-  return topology.oldest_queues(limits::kReassignedPerCommandMax, [&](const QueueRecord& queue) {
-    return queue.definition.vhost == vhost.id && queue.definition.ref.id >= vhost.reassign_from;
-  });
+  return topology.oldest_queues(vhost.id, vhost.reassign_from, limits::kReassignedPerCommandMax);
 }
 
 }  // namespace

@@ -65,6 +65,7 @@ bool may_have(std::string_view properties, std::string_view value) {
 
 bool MessageFilter::matches(Position position, std::string_view key, std::string_view properties,
                             std::string_view body) const {
+  if (only_position != 0 && position != only_position) return false;
   if (!routing_key.empty() && key != routing_key) return false;
   if (!std::ranges::all_of(headers, [&](const HeaderCondition& wanted) { return may_have(properties, wanted.value); }))
     return false;

@@ -34,10 +34,12 @@ struct MessageFilter {
   // count. A message whose arrival was not recorded matches no bound.
   std::uint64_t before_s = 0;
   std::uint64_t since_s = 0;
+  Position only_position = 0;  // selects one message. A node below feature level 4 would ignore it
   ArrivalTimes arrivals = {};  // of the scanned queue; set by its owner, and not sent between nodes
 
   bool empty() const {
-    return headers.empty() && routing_key.empty() && body_text.empty() && before_s == 0 && since_s == 0;
+    return headers.empty() && routing_key.empty() && body_text.empty() && before_s == 0 && since_s == 0 &&
+           only_position == 0;
   }
   // Whether a message matches. `key`: its routing key. `properties`: encoded as in an AMQP content header. Thread-safe.
   bool matches(Position position, std::string_view key, std::string_view properties, std::string_view body) const;
@@ -49,6 +51,7 @@ struct MessageFilter {
     visit.text(3, self.body_text);
     visit.number(4, self.before_s);
     visit.number(5, self.since_s);
+    visit.number(6, self.only_position);
   }
 };
 

@@ -120,6 +120,12 @@ void MessageScan::on_chunk_loaded(const Queue& queue, const ChunkRequest& load,
   }
 }
 
+std::uint64_t MessageScan::waiting_results() const {
+  std::uint64_t count = 0;
+  for (const Part& part : parts_) count += part.found.size() - part.taken;
+  return count;
+}
+
 std::optional<FoundMessage> MessageScan::take() {
   for (; !parts_.empty() && !parts_.front().is_loading; parts_.pop_front()) {
     Part& part = parts_.front();

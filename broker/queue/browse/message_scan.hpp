@@ -54,6 +54,8 @@ class MessageScan final : private ReadyVisitor {
   bool is_waiting() const { return !parts_.empty() && parts_.front().is_loading && !can_visit(); }
   // The number of messages examined so far.
   std::uint64_t scanned() const { return scanned_; }
+  // The number of examined messages that take() has yet to return.
+  std::uint64_t waiting_results() const;
 
  private:
   // The results from one chunk, or from consecutive messages in memory.

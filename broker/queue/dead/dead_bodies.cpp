@@ -11,6 +11,8 @@ namespace {
 constexpr std::size_t kChunkBytesMin = 64 << 10;
 // Bounds the work of one request.
 constexpr std::size_t kLookupsMax = 4096;
+// Only a small part of each chunk stays in memory, and a read of one chunk would release only a message or two.
+constexpr std::size_t kScatteredBytesAhead = 1 << 20;
 
 }  // namespace
 
@@ -47,6 +49,7 @@ DeadBodies::InMemory::iterator DeadBodies::erase(InMemory::iterator at) {
 }
 
 std::optional<Level> DeadBodies::erase(Position position) {
+  upcoming_.erase(position);
   if (const auto found = in_memory_.find(position); found != in_memory_.end()) {
     const Level level = found->second.level;
     erase(found);
@@ -62,6 +65,7 @@ void DeadBodies::detach() {
   chunks_ = nullptr;
   levels_ = 0;
   requested_.clear();
+  upcoming_ = {};
 }
 
 // ---- writing ----
@@ -100,8 +104,11 @@ void DeadBodies::on_chunk_written(Level level, Position chunk) {
 
 // ---- reading ----
 
-void DeadBodies::request(const DeadList& list, std::size_t count, std::size_t bytes_ahead, QueueRef queue,
-                         std::vector<ChunkRequest>& loads) {
+void DeadBodies::request(const DeadList& list, std::size_t count, std::size_t mean_body_bytes, std::size_t bytes_ahead,
+                         QueueRef queue, std::vector<ChunkRequest>& loads) {
+  if (list.empty()) return;
+  upcoming_.look_ahead(list, mean_body_bytes + sizeof(Message) + sizeof(InMemory::value_type));
+  if (UpcomingDead::is_scattered(list)) bytes_ahead = std::max(bytes_ahead, kScatteredBytesAhead);
   std::set<ChunkStart> counted;
   std::size_t bytes = 0;
   std::size_t lookups = 0;
@@ -134,6 +141,9 @@ std::vector<Position> DeadBodies::on_chunk_loaded(Level level, Position chunk,
   std::vector<Position> lost;
   const auto wanted = requested_.extract({level, chunk});
   if (wanted.empty()) return lost;
+  if (!messages.empty())
+    for (const Position position : upcoming_.on_chunk_read(chunk, messages.back().position))
+      wanted.mapped().push_back({position, position});
   const PositionSet positions = PositionSet::from_ranges(std::move(wanted.mapped()));
   for (const PositionRange& range : positions.ranges())
     for (Position position = range.first; position <= range.last; ++position) {

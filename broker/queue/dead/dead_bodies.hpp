@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "broker/queue/dead/dead_list.hpp"
+#include "broker/queue/dead/upcoming_dead.hpp"
 #include "broker/queue/fifo/priority_level.hpp"
 #include "broker/queue/storage/chunk_index.hpp"
 #include "broker/queue/storage/types.hpp"
@@ -62,11 +63,11 @@ class DeadBodies {
   // ---- reading ----
 
   // Requests the chunks for the first `count` messages of the list, up to about `bytes_ahead`, unless they are being
-  // read.
-  void request(const DeadList& list, std::size_t count, std::size_t bytes_ahead, QueueRef queue,
-               std::vector<ChunkRequest>& loads);
-  // Takes the requested messages from a chunk. Returns the positions that the chunk lacks, because it is corrupt; the
-  // caller removes them from the chunk index. Requires: `messages` is sorted by position.
+  // read. `mean_body_bytes`: of the list's messages, or an estimate.
+  void request(const DeadList& list, std::size_t count, std::size_t mean_body_bytes, std::size_t bytes_ahead,
+               QueueRef queue, std::vector<ChunkRequest>& loads);
+  // Takes the requested and the upcoming messages from a chunk. Returns the positions that the chunk lacks, because it
+  // is corrupt; the caller removes them from the chunk index. Requires: `messages` is sorted by position.
   std::vector<Position> on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages);
 
  private:
@@ -83,6 +84,7 @@ class DeadBodies {
   InMemory in_memory_;
   std::size_t bytes_ = 0;
   std::map<ChunkStart, std::vector<PositionRange>> requested_;  // the wanted positions of the chunks being read
+  UpcomingDead upcoming_;
 };
 
 }  // namespace warren::broker

@@ -71,17 +71,24 @@ bool DeadMessages::is_behind() const {
   return waiting_.size() >= kEnoughMessages || waiting_.size() * mean_bytes >= kEnoughBytes;
 }
 
+bool DeadMessages::counts_as_unacked() const {
+  return status.may_end_soon || (status.stuck_since == kNever && UpcomingDead::is_scattered(waiting_) &&
+                                 waiting_.front().reason == DeathReason::rejected);
+}
+
 DeadBodies::Surplus DeadMessages::page_out(std::size_t bytes_max, std::size_t kept_bytes) {
   return bodies_.page_out(bytes_max, waiting_.empty() ? 0 : waiting_.front().position, kept_bytes);
 }
 
 void DeadMessages::request_chunks(std::size_t bytes_ahead, QueueRef queue, std::vector<ChunkRequest>& loads) {
-  if (std::exchange(needs_waiting_, false)) bodies_.request(waiting_, waiting_.size(), bytes_ahead, queue, loads);
+  const std::size_t mean_bytes = body_bytes_ / std::max<std::size_t>(size_, 1);
+  if (std::exchange(needs_waiting_, false))
+    bodies_.request(waiting_, waiting_.size(), mean_bytes, bytes_ahead, queue, loads);
   // Many targets that recover together take turns.
   for (const std::size_t before = loads.size(); !needed_targets_.empty() && loads.size() < before + kTargetReadsMax;) {
     const auto needed = needed_targets_.extract(needed_targets_.begin());
     if (const auto list = parked_.find(needed.key()); list != parked_.end())
-      bodies_.request(list->second, needed.mapped(), bytes_ahead, queue, loads);
+      bodies_.request(list->second, needed.mapped(), mean_bytes, bytes_ahead, queue, loads);
   }
 }
 

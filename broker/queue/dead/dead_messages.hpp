@@ -84,6 +84,10 @@ class DeadMessages {
   }
   // Whether the service has enough to do, so that the queue need not read more messages only to add them.
   bool is_behind() const;
+  // Whether the bodies count toward the larger threshold for unacked messages, instead of that for ready ones. That is
+  // so while paging them out would lose them, and while messages that were rejected out of order are leaving, because
+  // reading those again is slow.
+  bool counts_as_unacked() const;
   // See DeadBodies::page_out(). The first `kept_bytes` of the waiting messages stay.
   DeadBodies::Surplus page_out(std::size_t bytes_max, std::size_t kept_bytes);
   // Whether the service has found a message paged out since the last request_chunks().

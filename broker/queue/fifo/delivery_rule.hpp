@@ -44,7 +44,7 @@ class DeliveryRule {
   // ---- commands ----
 
   // Called for each command before the queue handles it. Returns true to hide it from later rules and the queue.
-  virtual bool intercept(const QueueCommand& command, Consumers* consumers, const Now& now, QueueEffects& effects) = 0;
+  virtual bool intercept(const QueueCommand&, Consumers*, const Now&, QueueEffects&) { return false; }
   // Returns the intercepted commands that the rule deferred and that can be handled now. The queue runs them again.
   virtual std::vector<AddressedCommand> take_deferred(const Now&, const QueueEffects&) { return {}; }
   // Whether the queue may accept the published message. If not, the publisher gets a nack.
@@ -64,6 +64,8 @@ class DeliveryRule {
   virtual bool awaits_reclaims() const { return false; }
   // Whether deliveries to consumers must pause until the end of this batch of commands, when the queue asks again.
   virtual bool pauses_deliveries(Consumers*) { return false; }
+  // Whether an operator has paused the queue, so that its consumers are not waiting for more messages.
+  virtual bool is_paused() const { return false; }
   // Whether the consumers may get the next message. The queue asks again after each command that may change this.
   virtual bool may_serve(const Consumers&) const { return true; }
   // Whether a channel that calls basic.get may get the next message.
@@ -93,6 +95,8 @@ class DeliveryRule {
   // Called after the last message that one nack, or the loss of one node, has requeued. `may_be_in_use`: only the link
   // to the consumer's node has failed, so the consumer may still be processing the messages.
   virtual void end_requeue(RequeueCause, bool /*may_be_in_use*/, const Now&) {}
+  // Called when a delivery returns that has never reached its client.
+  virtual void on_undelivered() {}
   // Called when a client rejects the message at this position without requeuing it.
   virtual void on_rejected(Position) {}
   // Called when a node is lost: its sessions will send no more commands to the queue.

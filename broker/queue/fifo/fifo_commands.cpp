@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "amqp/properties.hpp"
 #include "base/work_budget.hpp"
 #include "broker/queue/dead_letter.hpp"
 #include "broker/queue/fifo/fifo_queue.hpp"
@@ -267,7 +268,7 @@ void FifoQueue::on(const Ack& ack, const Now& now, QueueEffects& effects) {
   unacked.take(ack.first, ack.last, consumer_channel, [&](UnackedMessage&& delivery) {
     if (delivery.consumer) consumers_->on_acked(delivery.consumer);
     if (ack.outcome == AckOutcome::requeued && delivery.queued.redelivered != 0)
-      effects.count(&MessageCounts::requeued_again);
+      note_repeated_requeue(delivery.queued, effects);
     if (ack.outcome == AckOutcome::undelivered)
       undelivered.push_back(std::move(delivery));
     else if (ack.outcome == AckOutcome::requeued && ack.cause != RequeueCause::broker)
@@ -276,8 +277,10 @@ void FifoQueue::on(const Ack& ack, const Now& now, QueueEffects& effects) {
       finish_delivery(std::move(delivery), ack.outcome, effects);
   });
   // Last first: DeliveryOrder is exact only for descending positions.
-  for (; !undelivered.empty(); undelivered.pop_back())
+  for (; !undelivered.empty(); undelivered.pop_back()) {
+    for (DeliveryRule* rule : rules()) rule->on_undelivered();
     finish_delivery(std::move(undelivered.back()), ack.outcome, effects);
+  }
   if (unacked.size() == held_before) return;
   if (ack.outcome == AckOutcome::acked) effects.count(&MessageCounts::ack, held_before - unacked.size());
   if (!goes_back) return deliver_ready(now, effects);
@@ -306,8 +309,9 @@ void FifoQueue::on(const Inspect& inspect, const Now& now, QueueEffects& effects
   if (inspect.declared) touch(now.instant_ms);
   if (inspect.declared && auto_delete_) use_->on_declared();
   discard_expired_if_room(now.instant_ms, effects);
-  const std::size_t counted =
-      inspect.counts_demand && consumers_ != nullptr ? consumers_->count_waiting() : consumers();
+  std::size_t counted = consumers();
+  if (inspect.counts_demand && counted != 0)
+    counted = any_rule(&DeliveryRule::is_paused) ? 0 : consumers_->count_waiting();
   // A client that finds this queue would rely on it, but it stays only for its dead letters. A link waits for
   // consumers.
   const bool is_leaving = is_abandoned() && use_->is_put_off() && !inspect.counts_demand;
@@ -395,6 +399,14 @@ void FifoQueue::deliver_ready(const Now& now, QueueEffects& effects, std::uint32
 void FifoQueue::requeue(UnackedMessage&& delivery, QueueEffects& effects) {
   if (!any_rule(&DeliveryRule::take_requeued, delivery))
     finish_delivery(std::move(delivery), AckOutcome::requeued, effects);
+}
+
+void FifoQueue::note_repeated_requeue(const QueuedMessage& queued, QueueEffects& effects) {
+  effects.count(&MessageCounts::requeued_again);
+  amqp::PropertiesView properties;
+  if (queued.message) amqp::scan_properties(queued.message->properties(), properties);
+  if (repeated_message_id_ == nullptr) repeated_message_id_ = std::make_unique<std::string>();
+  *repeated_message_id_ = properties.message_id.empty() ? properties.correlation_id : properties.message_id;
 }
 
 void FifoQueue::end_requeue(RequeueCause cause, bool may_be_in_use, const Now& now, QueueEffects& effects) {

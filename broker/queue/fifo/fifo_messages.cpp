@@ -16,15 +16,20 @@ void FifoMessages::record_enqueued(const QueuedMessage& queued, WalBypass bypass
                                    QueueEffects& effects) {
   storage();
   if (needs_wal(*queued.message)) storage_->record_arrival(ref_.id, arrivals_.last(), effects.wal);
-  if (needs_wal(*queued.message) && !ready_.level(level_of(queued)).cold().empty())
+  // Writing many tiny chunks and their index entries costs more than writing the messages twice.
+  constexpr std::size_t kChunkWorthyBytes = 16 << 10;
+  const bool is_backlog = !ready_.level(level_of(queued)).cold().empty() &&
+                          (queued.message->body_bytes() >= kChunkWorthyBytes || !ready_.has_many_levels());
+  if (needs_wal(*queued.message) && is_backlog)
     effects.wal.enqueue_backlog(ref_.id, queued.position, queued.message, to_wall(queued.deadline, now), bypass);
   else if (needs_wal(*queued.message))
     effects.wal.enqueue_new(ref_.id, queued.position, queued.message, to_wall(queued.deadline, now), bypass);
   if (mirrored_)
     effects.replication->enqueue(ref_.id, queued.position, queued.message, to_wall(queued.deadline, time_left_at(now)));
   // Enqueue records have no redelivered flag, so a `delivered` record carries it. After recovery that marks earlier
-  // messages too, which is better than a missing mark.
-  if (queued.redelivered != 0) record_delivered(queued);
+  // messages too, which is better than a missing mark. Their deliveries then record nothing, so the WAL needs the mark
+  // even if this message is transient.
+  if (queued.redelivered != 0) storage().on_delivered(level_of(queued), queued.position, durable_);
 }
 
 void FifoMessages::add_key(const DeduplicationKey& key, const Now& now, QueueEffects& effects) {
@@ -144,7 +149,7 @@ void FifoMessages::set_mirrored(bool on) {
   if (!begins) return;
   // Deliveries of transient messages were not recorded until now.
   for_each_ready([this](const QueuedMessage& queued) {
-    if (queued.redelivered != 0) record_delivered(queued);
+    if (queued.redelivered != 0) storage().on_delivered(level_of(queued), queued.position, durable_);
   });
   for_each_unacked([this](const QueuedMessage& queued) { record_delivered(queued); });
 }
@@ -206,7 +211,7 @@ MemoryUse FifoMessages::memory() const {
   const MessageTotals in_memory = ready_.in_memory();
   MemoryUse use{in_memory.bytes, memory_bytes_ - in_memory.bytes, in_memory.large_body_bytes,
                 mirrored_ ? in_memory.messages : 0, storage_ == nullptr ? 0 : storage_->key_bytes()};
-  if (dead_ != nullptr) (dead_->status.may_end_soon ? use.unacked_bytes : use.ready_bytes) += dead_->bodies().bytes();
+  if (dead_ != nullptr) (dead_->counts_as_unacked() ? use.unacked_bytes : use.ready_bytes) += dead_->bodies().bytes();
   return use;
 }
 

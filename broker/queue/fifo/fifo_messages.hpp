@@ -74,8 +74,9 @@ class FifoMessages final : public QueueMessages {
     return storage_ != nullptr && storage_->was_delivered(level, position);
   }
   Position last_delivered() const;
-  void record_count(Position position, std::uint32_t count) {
-    storage().on_counted({position, position, count}, durable_);
+  // Sets and records a delivery count. `message`: null if it is paged out or unknown.
+  void record_count(Position position, std::uint32_t count, const Message* message) {
+    storage().on_counted({position, position, count}, message == nullptr ? durable_ : needs_wal(*message));
   }
   // The delivery counts of requeued messages, or null if no count was ever recorded.
   const DeliveryCounts* delivery_counts() const { return storage_ == nullptr ? nullptr : storage_->delivery_counts(); }

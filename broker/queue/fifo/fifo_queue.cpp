@@ -369,6 +369,8 @@ QueueDescription FifoQueue::describe() const {
     description.can_deliver = consumers_->can_receive();
     description.active_consumer = consumers_->active();
   }
+  description.delivery_counts = messages_.delivery_counts();
+  if (repeated_message_id_ != nullptr) description.repeated_message_id = *repeated_message_id_;
   for (const DeliveryRule* rule : rules()) rule->describe(description);
   return description;
 }

@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <memory>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "base/ids.hpp"
@@ -137,6 +138,8 @@ class FifoQueue final : public Queue {
   // Offers a requeued message to the delivery rules. If no rule takes it, makes it ready again at its original
   // position.
   void requeue(UnackedMessage&& delivery, QueueEffects& effects);
+  // Counts that a client has requeued a redelivered message, and remembers the message for doctor.
+  void note_repeated_requeue(const QueuedMessage& queued, QueueEffects& effects);
   // Called after the last message that one nack, or the loss of one node, has requeued.
   void end_requeue(RequeueCause cause, bool may_be_in_use, const Now& now, QueueEffects& effects);
   void finish_delivery(UnackedMessage&& delivery, AckOutcome outcome, QueueEffects& effects);
@@ -212,11 +215,12 @@ class FifoQueue final : public Queue {
   std::unique_ptr<Consumers> consumers_;  // null before the first consumer
   DeliveryOrder delivery_order_;
   BatchConfirms confirms_;
-  std::vector<Get> pending_gets_;               // waiting basic.get requests, oldest first; see must_get_wait()
-  std::unique_ptr<QueueLimits> limits_;         // null: no limits
-  std::unique_ptr<DeliveryRules> rules_;        // null: no rules
-  std::unique_ptr<QueueUse> use_;               // null only without auto-delete, an expiry and awaited consumers
-  std::unique_ptr<Deduplicator> deduplicator_;  // null: every publish is enqueued
+  std::vector<Get> pending_gets_;                     // waiting basic.get requests, oldest first; see must_get_wait()
+  std::unique_ptr<QueueLimits> limits_;               // null: no limits
+  std::unique_ptr<DeliveryRules> rules_;              // null: no rules
+  std::unique_ptr<QueueUse> use_;                     // null only without auto-delete, an expiry and awaited consumers
+  std::unique_ptr<Deduplicator> deduplicator_;        // null: every publish is enqueued
+  std::unique_ptr<std::string> repeated_message_id_;  // see QueueDescription; null: no message was requeued twice
   std::uint32_t first_handle_serial_;
 };
 

@@ -53,6 +53,14 @@ void ReadyMessages::clear(DroppedMessages* dropped) {
   body_bytes_ = 0;
 }
 
+bool ReadyMessages::has_many_levels() const {
+  constexpr int kFewLevelsMax = 32;
+  if (levels_ == nullptr) return false;
+  int count = 0;
+  for (const std::uint64_t word : levels_->occupied) count += std::popcount(word);
+  return count > kFewLevelsMax;
+}
+
 MessageTotals ReadyMessages::in_memory() const {
   if (levels_ == nullptr) return single_level_.in_memory();
   MessageTotals totals;

@@ -78,6 +78,8 @@ class ReadyMessages {
   // The level of the next message. Requires: not empty.
   Level next_level() const { return levels_ == nullptr ? 0 : static_cast<Level>(levels_->highest()); }
   std::size_t level_count() const { return levels_ == nullptr ? 1 : levels_->by_priority.size(); }
+  // Whether so many priorities have messages that a batch of small messages has only a few for each one's chunks.
+  bool has_many_levels() const;
   PriorityLevel& level(Level level) { return levels_ == nullptr ? single_level_ : levels_->by_priority[level]; }
   const PriorityLevel& level(Level level) const {
     return levels_ == nullptr ? single_level_ : levels_->by_priority[level];

@@ -18,8 +18,11 @@ constexpr std::size_t kDeadChunksKept = 16;
 
 std::size_t FifoMessages::page_out(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                                    std::vector<ChunkWrite>& writes) {
-  const bool has_dead = dead_ != nullptr && !dead_->status.may_end_soon;
+  const bool has_dead = dead_ != nullptr && !dead_->counts_as_unacked();
   std::size_t taken = has_dead ? page_out_dead(bytes_max, kDeadChunksKept * chunk_bytes, chunk_bytes, now, writes) : 0;
+  // Otherwise the lowest priorities would get a chunk for every few messages.
+  const bool takes_full_chunks =
+      ready_.has_many_levels() && ready_.in_memory().bytes > ready_.level_count() * chunk_bytes;
   const std::size_t front_bytes = std::min(consumed_ ? kFrontKeptBytes : 0, 2 * chunk_bytes) / ready_.level_count();
   std::size_t head_bytes = 0;
   for (std::size_t number = 0; number < ready_.level_count(); ++number) {
@@ -27,6 +30,7 @@ std::size_t FifoMessages::page_out(std::size_t bytes_max, std::size_t chunk_byte
     PriorityLevel& level = ready_.level(at);
     while (taken < bytes_max) {
       const std::size_t hot_before = level.in_memory().bytes;
+      if (takes_full_chunks && hot_before < chunk_bytes) break;
       std::vector<QueuedMessage> batch = level.take_coldest(chunk_bytes, front_bytes);
       if (batch.empty()) break;
       taken += hot_before - level.in_memory().bytes;
@@ -53,7 +57,7 @@ bool FifoMessages::is_demanded(Level level) const {
 std::size_t FifoMessages::evict(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                                 std::vector<ChunkWrite>& writes) {
   const ChunkIndex& chunks = storage().chunks();
-  const bool has_dead = dead_ != nullptr && !dead_->status.may_end_soon;
+  const bool has_dead = dead_ != nullptr && !dead_->counts_as_unacked();
   std::size_t taken = has_dead ? page_out_dead(bytes_max, 0, chunk_bytes, now, writes) : 0;
   Position first_unwritten = ~Position{0};
   Position last_unwritten = 0;

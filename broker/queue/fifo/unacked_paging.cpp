@@ -18,8 +18,9 @@ std::size_t FifoMessages::requeued_front_bytes() const { return consumed_ ? kReq
 
 std::size_t FifoMessages::page_out_unacked(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                                            std::vector<ChunkWrite>& writes) {
-  const bool has_dead = dead_ != nullptr && dead_->status.may_end_soon;
-  std::size_t taken = has_dead ? page_out_dead(bytes_max, 0, chunk_bytes, now, writes) : 0;
+  const bool has_dead = dead_ != nullptr && dead_->counts_as_unacked();
+  const std::size_t kept_bytes = has_dead && !dead_->status.may_end_soon ? chunk_bytes : 0;
+  std::size_t taken = has_dead ? page_out_dead(bytes_max, kept_bytes, chunk_bytes, now, writes) : 0;
   while (taken < bytes_max && unacked_.has_in_memory()) {
     const UnackedMessages::Span span = unacked_.next_in_memory(chunk_bytes);
     const std::size_t more = page_out_range(span.first, span.last, chunk_bytes, now, writes);

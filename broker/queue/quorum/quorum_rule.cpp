@@ -1,28 +1,17 @@
 #include "broker/queue/quorum/quorum_rule.hpp"
 
-#include <algorithm>
-#include <utility>
 #include <variant>
 
 namespace warren::broker {
 
 QuorumRule::QuorumRule(FifoMessages& messages, HeldBack& held_back, bool follows_owner)
-    : messages_(messages),
-      redeliveries_(messages, held_back),
-      takeover_(follows_owner ? std::make_unique<Takeover>(messages, held_back) : nullptr) {}
+    : takeover_(follows_owner ? std::make_unique<Takeover>(messages, held_back) : nullptr) {}
 
-bool QuorumRule::apply_settings(const QueueSettings& settings, const Now&) {
-  const bool holds_messages = !redeliveries_.empty() || (takeover_ != nullptr && takeover_->has_unclaimed());
-  redeliveries_.apply_settings(settings);
-  return holds_messages;
+bool QuorumRule::apply_settings(const QueueSettings&, const Now&) {
+  return takeover_ != nullptr && takeover_->has_unclaimed();
 }
 
 void QuorumRule::release_all() {
-  end_takeover();
-  redeliveries_.release_all();
-}
-
-void QuorumRule::end_takeover() {
   if (takeover_ != nullptr) takeover_->release_unclaimed();
   takeover_.reset();
 }
@@ -50,15 +39,8 @@ bool QuorumRule::pauses_deliveries(Consumers* consumers) {
   return takeover_ != nullptr || (consumers != nullptr && !consumers->yield_to_priority());
 }
 
-void QuorumRule::on_head_changed(const DeadLettering& dead_lettering, QueueEffects& effects) {
+void QuorumRule::on_head_changed(const DeadLettering&, QueueEffects&) {
   if (takeover_ != nullptr) takeover_->collect();
-  while (auto spent = redeliveries_.advance())
-    dead_lettering.discard(messages_, std::move(spent->queued), spent->reason, effects);
-}
-
-bool QuorumRule::take_requeued(UnackedMessage& message) {
-  redeliveries_.add(std::move(message));
-  return true;
 }
 
 void QuorumRule::on_node_down(NodeId node) {
@@ -66,18 +48,12 @@ void QuorumRule::on_node_down(NodeId node) {
 }
 
 bool QuorumRule::begin_last_deliveries(Consumers*, bool, const Now& now, const QueueEffects& effects) {
-  const bool may_release = takeover_ != nullptr || redeliveries_.deadline() <= now.instant_ms;
-  if (takeover_ != nullptr && takeover_->is_over(now.instant_ms, effects.running_nodes)) end_takeover();
-  redeliveries_.release_due(now.instant_ms);
-  return may_release;
-}
-
-Instant QuorumRule::deadline() const {
-  return std::min(redeliveries_.deadline(), takeover_ == nullptr ? kNever : takeover_->deadline());
+  if (takeover_ == nullptr) return false;
+  if (takeover_->is_over(now.instant_ms, effects.running_nodes)) release_all();
+  return true;
 }
 
 void QuorumRule::check_invariants() const {
-  redeliveries_.check_invariants();
   if (takeover_ != nullptr) takeover_->check_invariants();
 }
 

@@ -1,8 +1,7 @@
 // The delivery rule that makes a FIFO queue behave as a quorum queue towards its clients (decision 64).
 //
-// A quorum queue differs from a classic queue in two ways. Requeues are counted, and a requeued message may go to the
-// tail, be delayed, or be discarded (Redeliveries). And unacked messages stay with their channels when the queue gets a
-// new owner (Takeover).
+// Unacked messages stay with their channels when the queue gets a new owner (Takeover), and a single active consumer
+// gives way to one of a higher priority. Every quorum queue also has the rule Redeliveries.
 //
 // Replication is no part of this rule. The members, their majority and the election are in mirror/, and streams and
 // delayed exchanges use them too.
@@ -11,7 +10,6 @@
 #include <memory>
 
 #include "broker/queue/fifo/delivery_rule.hpp"
-#include "broker/queue/quorum/redeliveries.hpp"
 #include "broker/queue/quorum/takeover.hpp"
 
 namespace warren::broker {
@@ -23,6 +21,7 @@ class QuorumRule final : public DeliveryRule {
   QuorumRule(FifoMessages& messages, HeldBack& held_back, bool follows_owner);
 
   bool apply_settings(const QueueSettings& settings, const Now& now) override;
+  // Ends the takeover. The messages that no channel has reclaimed become ready for redelivery.
   void release_all() override;
 
   bool intercept(const QueueCommand& command, Consumers* consumers, const Now& now, QueueEffects& effects) override;
@@ -31,35 +30,19 @@ class QuorumRule final : public DeliveryRule {
   bool awaits_reclaims() const override { return takeover_ != nullptr; }
   bool pauses_deliveries(Consumers* consumers) override;
   void on_head_changed(const DeadLettering& dead_lettering, QueueEffects& effects) override;
-  std::uint32_t delivery_count(const QueuedMessage& queued) const override {
-    return redeliveries_.delivery_count(queued);
-  }
-
-  bool take_requeued(UnackedMessage& message) override;
-  void end_requeue(RequeueCause cause, bool, const Now& now) override { redeliveries_.requeue(cause, now.instant_ms); }
-  void on_rejected(Position position) override { redeliveries_.on_rejected(position); }
   void on_node_down(NodeId node) override;
 
   bool begin_last_deliveries(Consumers* consumers, bool awaits_reclaims, const Now& now,
                              const QueueEffects& effects) override;
-  Instant deadline() const override;
+  Instant deadline() const override { return takeover_ == nullptr ? kNever : takeover_->deadline(); }
 
   bool waits_for_chunks() const override { return takeover_ != nullptr && takeover_->is_reading(); }
-  bool needs_head() const override { return waits_for_chunks() || redeliveries_.needs_head(); }
+  bool needs_head() const override { return waits_for_chunks(); }
 
-  std::optional<bool> visit_ready(Level level, Position after, ReadyVisitor& visitor) const override {
-    return redeliveries_.visit_ready(level, after, visitor);
-  }
-  void release(std::span<const Removal> removals) override { redeliveries_.release(removals); }
   std::size_t footprint_bytes() const override { return sizeof(QuorumRule); }
   void check_invariants() const override;
 
  private:
-  // Ends the takeover. The messages that no channel has reclaimed become ready for redelivery.
-  void end_takeover();
-
-  FifoMessages& messages_;
-  Redeliveries redeliveries_;
   std::unique_ptr<Takeover> takeover_;  // null: the takeover has ended, or the queue began without one
 };
 

@@ -1,4 +1,4 @@
-// How many times clients have requeued each message of a quorum queue (decision 64).
+// How many times clients have requeued each message of a queue that counts deliveries (decision 64).
 #pragma once
 
 #include <cstddef>
@@ -18,6 +18,9 @@ class DeliveryCounts {
   // The maximum number of runs that a checkpoint or a replica's catch-up transfers, in one record. The delivery counts
   // of messages beyond these runs restart at zero.
   static constexpr std::size_t kSnapshotRunsMax = 65'536;
+
+  // The count of a message that a client has rejected for good.
+  static constexpr std::uint32_t kRejected = UINT32_MAX;
 
   // Returns the delivery count of the message at `position`, or zero if the message was never requeued.
   std::uint32_t of(Position position) const;

@@ -8,8 +8,6 @@ namespace {
 // Each cut costs a sync on all members, so it covers the messages of this time.
 constexpr Instant kCutInterval_ms = 100;
 constexpr Offset kCutMessagesMax = 1 << 14;
-// A message counts with this much beside its body, so that empty ones reach a limit too.
-constexpr std::uint64_t kRetainedOverheadBytes = 32;
 
 }  // namespace
 

@@ -9,6 +9,9 @@
 
 namespace warren::broker {
 
+// A message counts with this much beside its body, so that empty ones reach a limit too.
+inline constexpr std::uint64_t kRetainedOverheadBytes = 32;
+
 class StreamRetention {
  public:
   StreamRetention(const QueueSettings& settings, const Now& now) : appended_at_(now.instant_ms) {

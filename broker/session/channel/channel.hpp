@@ -169,6 +169,13 @@ using BackendAnswers = std::map<access::Question, access::Verdict, access::Quest
 
 enum class ChannelMode : std::uint8_t { plain, confirming, transactional };
 
+// The last delivery that a channel has requeued. doctor uses it to name the consumers in a redelivery loop.
+struct LastRequeue {
+  QueueId queue = {};        // none: the channel has requeued nothing
+  ConsumerId consumer = {};  // none: the message came from basic.get
+  Instant at_ms = 0;
+};
+
 struct Channel {
   explicit Channel(ChannelRef channel_ref) : ref(channel_ref) {}
 
@@ -213,6 +220,7 @@ struct Channel {
   std::vector<std::string> cancelled_tags;  // of consumers cancelled in this step
   std::uint64_t delivery_tag = 0;           // the last one used
   SharedPrefetch shared_prefetch;
+  LastRequeue last_requeue;
   std::string last_queue;                         // last declared queue, which an empty queue name stands for
   std::unique_ptr<ChannelPartitions> partitions;  // null: none was used
   std::unique_ptr<ReplyConsumer> reply_consumer;  // null: none

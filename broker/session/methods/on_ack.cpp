@@ -36,6 +36,8 @@ class AckRange {
   void add(const UnackedDelivery& entry) {
     if (ctx_.channel.partitions != nullptr) [[unlikely]]
       on_delivery_ended(ctx_, entry.consumer, outcome_ == AckOutcome::requeued);
+    if (outcome_ == AckOutcome::requeued) [[unlikely]]
+      ctx_.channel.last_requeue = {entry.queue.id, entry.consumer, ctx_.step.now.instant_ms};
     ++acked_;
     if (open_ && entry.queue == queue_ && entry.position > last_ && entry.position - last_ <= step_max_ &&
         entry.position - first_ < messages_max()) {
@@ -55,16 +57,10 @@ class AckRange {
   Position messages_max() const { return outcome_ == AckOutcome::rejected ? 128 : 4096; }
   std::uint64_t units_each() const { return outcome_ == AckOutcome::rejected ? 200 : 5; }
 
-  bool is_for_quorum_queue() const {
-    const QueueDefinition* queue = ctx_.step.catalog.queue(queue_.id);
-    return queue != nullptr && queue->type == QueueType::quorum;
-  }
-
   void flush() {
     if (!std::exchange(open_, false)) return;
-    const bool names_cause = outcome_ == AckOutcome::requeued && is_for_quorum_queue();
     ctx_.send(queue_, Ack{ctx_.session.self, ctx_.channel.ref, first_, last_, outcome_,
-                          names_cause ? cause_ : RequeueCause::nack});
+                          outcome_ == AckOutcome::requeued ? cause_ : RequeueCause::nack});
     if (ctx_.channel.recent_acks != nullptr && outcome_ != AckOutcome::requeued) [[unlikely]]
       remember_ack(ctx_, {queue_, first_, last_, outcome_});
     ctx_.step.work.spend(kCommandUnits + (last_ - first_ + 1) * units_each());

@@ -4,6 +4,7 @@
 
 #include "broker/catalog/assignment/partitions.hpp"
 #include "broker/catalog/checks.hpp"
+#include "broker/catalog/control_commands.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "broker/session/channel/stream_consumers.hpp"
@@ -137,6 +138,7 @@ MethodError complete_declaration(MethodContext& ctx, QueueDefinition& wanted) {
     return precondition_failed("Cannot declare a server-named queue for type " +
                                std::string(queue_type_info(wanted.type).erlang_name));
   if (MethodError failure = check_new_queue(wanted, session.vhost_name)) return failure;
+  if (MethodError failure = check_controls_supported(ctx.step.catalog, wanted)) return failure;
   if (MethodError failure = check_policy_search(ctx.step.catalog, wanted.vhost, wanted.name, wanted.type))
     return failure;
   add_defaults(ctx.step.catalog, ctx.step.settings.queue_defaults, wanted);

@@ -183,7 +183,10 @@ void Liveness::update_quorum(const ClusterView& view, Instant now, StepEffects& 
   if (!alive && view.identity.kind != broker::NodeKind::disc && view.has_registered()) disc_node_missed_at_ = now;
   outages_.set_quorum(alive && view.is_majority_reachable(), now);
   if (std::exchange(is_disc_alive_, alive) == alive) return;
-  if (view.catalog.node_count() > 1)
+  // A node that is starting has not heard from its peers yet.
+  const bool is_news = alive ? std::exchange(has_logged_disc_loss_, false) : view.has_registered();
+  has_logged_disc_loss_ = !alive && is_news;
+  if (view.catalog.node_count() > 1 && is_news)
     effects.output.log_lines.push_back(
         {alive ? "cluster contains disc nodes again" : "only running disc node went down", LogLevel::warning});
   effects.raft_inputs.emplace_back(raft::RequiredMemberAlive{alive});

@@ -130,6 +130,7 @@ class Liveness {
   Instant nodes_changed_at_ = 0;  // when the catalog last changed a node's state, for example during a failover
   std::optional<Instant> disc_node_missed_at_;  // when this ram node or witness last found no disc node alive
   bool is_disc_alive_ = false;                  // whether a disc voter is alive, as last reported to Raft
+  bool has_logged_disc_loss_ = false;
 };
 
 }  // namespace warren::cluster

@@ -438,16 +438,21 @@ void Proposals::complete_if_done(ProposalSeq seq, const ClusterView& view, Insta
 // The leader takes over a reassignment of mirrors that has no requester, or whose node has failed.
 void Proposals::continue_reassignment(const ClusterView& view, Instant now) {
   if (!view.is_leader()) return;
-  const broker::VhostDefinition* unfinished = nullptr;
-  view.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-    if (vhost.reassign_from) unfinished = &vhost;
-  });
   const auto reassigns = [](const LocalProposal& own) {
     return own.part && std::holds_alternative<broker::ReassignMirrors>(*own.part);
   };
-  if (unfinished != nullptr && std::ranges::none_of(pending_.all(), reassigns))
-    add(kTopology, {}, with_limits(view.definition_limits, *view.catalog.next_reassignment(unfinished), view.catalog),
-        view, now);
+  const auto is_finished = [&](VhostId id) {
+    const broker::VhostDefinition* vhost = view.catalog.vhost(id);
+    return vhost == nullptr || !vhost->reassign_from;
+  };
+  while (!reassigned_.empty() && is_finished(reassigned_.back())) reassigned_.pop_back();
+  if (reassigned_.empty())
+    view.catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+      if (vhost.reassign_from) reassigned_.push_back(vhost.id);
+    });
+  if (reassigned_.empty() || std::ranges::any_of(pending_.all(), reassigns)) return;
+  const auto part = view.catalog.next_reassignment(view.catalog.vhost(reassigned_.back()));
+  add(kTopology, {}, with_limits(view.definition_limits, *part, view.catalog), view, now);
 }
 
 // The next part is sent with the next update, because Raft is applying entries now.

@@ -140,7 +140,8 @@ class Proposals {
   Instant expiry_resumes_at_ = 0;                  // no queue of this node expires before this time
   std::map<NodeId, raft::Index> applied_by_peer_;  // the last applied index that each peer has reported, in this log
   std::set<NodeId> proposers_to_notify_;           // other nodes whose commands were applied since the last notice
-  bool has_failed_change_ = false;  // a user was told that a change has failed, but it may still be committed
+  bool has_failed_change_ = false;   // a user was told that a change has failed, but it may still be committed
+  std::vector<VhostId> reassigned_;  // unfinished at the last search, which visits every vhost
 };
 
 }  // namespace warren::cluster

@@ -161,6 +161,16 @@ groups:
             Fault tolerance is reduced, so do not stop any other node. Run `warrenctl doctor` to list the affected queues and
             nodes.
 
+      - alert: WarrenMirrorNotInSync
+        expr: sum by (job, instance) (rabbitmq_queue_mirrors_unsynchronised{job="warren"}) > 0
+        for: 20m
+        labels: {severity: warning}
+        annotations:
+          summary: "Mirrors of classic queues on {{ $labels.instance }} are not in sync."
+          description: >-
+            A mirror that is not in sync does not take over if this node fails. Run `warrenctl doctor` for the queues, and for
+            the commands that synchronize them.
+
       - alert: WarrenNodeUnhealthy
         expr: rabbitmq_node_health{job="warren"} == 1 or rabbitmq_node_health{job="warren"} == 2
         for: 5m

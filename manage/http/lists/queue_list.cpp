@@ -28,20 +28,6 @@ constexpr std::uint64_t kWrittenRowUnits = 1000;
 constexpr std::uint64_t kSampleUnits = 400;  // of all counters of a queue
 static_assert(limits::kStepUnits / kKeyUnits < limits::kQueriedQueuesMax);
 
-// Whether one of two paths such as "a.b" is part of the other one.
-bool overlaps(std::string_view a, std::string_view b) {
-  if (a.size() > b.size()) std::swap(a, b);
-  return b.starts_with(a) && (b.size() == a.size() || b[a.size()] == '.');
-}
-
-// Whether the path, such as "messages_details.rate", needs the field.
-bool needs_field(std::string_view path, std::string_view field) {
-  constexpr std::string_view kDetails = "_details";
-  const std::string_view first = path.substr(0, path.find('.'));
-  return overlaps(path, field) ||
-         (first.ends_with(kDetails) && first.substr(0, first.size() - kDetails.size()) == field);
-}
-
 // The columns of the fields that the predicate selects.
 template <class IsWanted>
 std::vector<std::string> columns_with(IsWanted&& is_wanted) {

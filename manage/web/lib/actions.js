@@ -50,16 +50,29 @@ export async function act(label, action) {
  */
 export const whileRunning = (label) => ({ "aria-disabled": `${running.has(label)}` });
 
+/**
+ * The first click of a double click may finish its action before the second one arrives.
+ * @param {MouseEvent} event
+ */
+export const isRepeatedClick = (event) => event.detail > 1;
+
 /** @param {string} label @param {Action} action @param {Table} [attributes] */
 export function button(label, action, attributes) {
-  return m("button[type=button]", { onclick: () => act(label, action), ...whileRunning(label), ...attributes }, label);
+  const onclick = (/** @type {MouseEvent} */ event) => void (isRepeatedClick(event) || act(label, action));
+  return m("button[type=button]", { onclick, ...whileRunning(label), ...attributes }, label);
 }
 
 /**
- * Runs only if the user agrees.
- * @param {string} question @param {Action} action @returns {Action}
+ * Asks the user a question.
+ * @param {(string | false | undefined)[]} lines empty ones are left out
  */
-export const asking = (question, action) => async (report) => (confirm(text(question)) ? action(report) : undefined);
+export const agrees = (...lines) => confirm(text(lines.filter(Boolean).join("\n")));
+
+/**
+ * Runs only if the user agrees.
+ * @param {Question} question @param {Action} action @returns {Action}
+ */
+export const asking = (question, action) => async (report) => (agrees(typeof question === "string" ? question : await question()) ? action(report) : undefined);
 
 export function noticesView() {
   const slow = [...running].filter(([, { beganMs }]) => Date.now() - beganMs >= QUIET_MS);

@@ -1,11 +1,16 @@
 // Requests to the HTTP API. The login is a cookie that scripts cannot read, or the token of a single sign-on.
+import { describeError } from "./errors.js";
 import { parse, stringify } from "./json.js";
 import { bearerHeader, forgetTokens } from "./sign_on.js";
 
+// A frozen node accepts connections, and never responds.
+const READ_TIMEOUT_MS = 30000;
+const CHANGE_TIMEOUT_MS = 120000;
+
 export class ApiError extends Error {
-  /** @param {number} status @param {{error?: string, reason?: string}} body */
-  constructor(status, body) {
-    super(body.reason ?? `HTTP status ${status}`);
+  /** @param {number} status @param {{error?: string, reason?: string}} body @param {string} target */
+  constructor(status, body, target) {
+    super(describeError(status, body.reason, target));
     this.status = status;
     this.kind = body.error;
     /** The login has ended. A missing right has the same status, and the kind "not_authorised". */
@@ -34,16 +39,24 @@ export function path(...names) {
   return names.map(encodeURIComponent).join("/");
 }
 
+/** @param {string} method @param {Error} error of fetch() */
+function failureOf(method, error) {
+  const cause = error.name === "TimeoutError" ? "The node did not respond in time." : "Could not connect to the node.";
+  return new Error(method === "GET" ? cause : `${cause} The action may or may not have been carried out.`);
+}
+
 /**
  * Throws an ApiError.
  * @param {string} method @param {string} target @param {BodyInit} [body] JSON @param {Fields} [more] headers
+ * @param {number} [timeoutMs] none: the request may take any time
  */
-export async function request(method, target, body, more) {
+export async function request(method, target, body, more, timeoutMs) {
   const headers = { "content-type": "application/json", "x-requested-with": "warren", "x-warren-login": "cookie", ...await bearerHeader(), ...more };
-  const response = await fetch(`api/${target}`, { method, headers, cache: "no-store", body })
-    .catch(() => Promise.reject(new Error("Could not connect to the node.")));
+  const signal = timeoutMs ? /** @type {any} */ (AbortSignal).timeout(timeoutMs) : undefined;
+  const response = await fetch(`api/${target}`, { method, headers, cache: "no-store", body, signal })
+    .catch((error) => Promise.reject(failureOf(method, error)));
   response.headers.get("x-unanswered-nodes")?.split(", ").forEach((node) => unanswered.add(node));
-  if (!response.ok) throw new ApiError(response.status, await valueOf(response));
+  if (!response.ok) throw new ApiError(response.status, await valueOf(response), target);
   return response;
 }
 
@@ -52,9 +65,17 @@ const valueOf = async (response) => (response.headers.get("content-type")?.inclu
 
 /**
  * Throws an ApiError.
- * @param {string} method @param {string} target @param {object} [body] @returns {Promise<any>}
+ * @param {string} method @param {string} target @param {object} [body] @param {Fields} [headers] @returns {Promise<any>}
  */
-export const send = async (method, target, body) => valueOf(await request(method, target, body && stringify(body)));
+export async function send(method, target, body, headers) {
+  return valueOf(await request(method, target, body && stringify(body), headers, method === "GET" ? READ_TIMEOUT_MS : CHANGE_TIMEOUT_MS));
+}
+
+/**
+ * Adds an object. Throws an ApiError, also if it exists.
+ * @param {string} target @param {object} body
+ */
+export const create = (target, body) => send("PUT", target, body, { "if-none-match": "*" });
 
 /** @param {string} target @param {Record<string, string | number | boolean>} query */
 export function get(target, query = {}) {
@@ -67,7 +88,7 @@ export function get(target, query = {}) {
  */
 export function sendAs(user, password, method, target, body) {
   const credentials = btoa(String.fromCharCode(...new TextEncoder().encode(`${user}:${password}`)));
-  return request(method, target, stringify(body), { authorization: `Basic ${credentials}` });
+  return request(method, target, stringify(body), { authorization: `Basic ${credentials}` }, READ_TIMEOUT_MS);
 }
 
 /**

@@ -1,9 +1,10 @@
 // Charts of the samples in the API. Chart.js is loaded with the first one.
 import m from "mithril";
-import { remember, setting } from "./address.js";
+import { remember, segments, setting } from "./address.js";
 import { get } from "./api.js";
-import { count, time } from "./format.js";
-import { refresh } from "./state.js";
+import { count, text, time } from "./format.js";
+import { withHistory } from "./history.js";
+import { absentNodes, refresh } from "./state.js";
 import { section, swatch } from "./widgets.js";
 
 // Ages and steps in seconds, as a node keeps its samples.
@@ -13,7 +14,7 @@ const RANGES = [
   { label: "Last hour", age: 3600, step: 60 },
   { label: "Last day", age: 86400, step: 1800 },
 ];
-const LENGTHS = ["messages", "messages_ready", "messages_unacknowledged"];
+const COUNTER_GROUPS = ["queue_totals", "message_stats", "churn_rates"];
 const COLOURS = ["#14a38b", "#4f8df0", "#e0912f", "#d2588f", "#8e6fd8", "#7d8b92"];
 
 /** The time range of a page's charts. */
@@ -30,6 +31,7 @@ export class Range {
   }
 
   view() {
+    const absent = absentNodes();
     return m(".toolbar[role=group][aria-label=Time range]", this.offered.map((range) => {
       const onclick = () => {
         this.current = range;
@@ -37,33 +39,41 @@ export class Range {
         refresh();
       };
       return m("button", { "aria-pressed": `${range === this.current}`, onclick }, range.label);
-    }));
+    }), absent.length > 0 && m("span.muted", `Charts lack the history of ${text(absent.join(", "))}, unless they were shown before the outage.`));
+  }
+}
+
+/** @param {any} present @param {any} sampled the same object */
+function copySamples(present, sampled) {
+  for (const [key, value] of Object.entries(sampled ?? {})) {
+    if (COUNTER_GROUPS.includes(key) && present[key]) copySamples(present[key], value);
+    else if (value?.samples) present[key] = { ...present[key], samples: value.samples };
   }
 }
 
 /**
- * Gets a queue, a vhost or the overview with the samples for messageCharts(). Beside samples the API has the lengths of the last one, which
- * is up to five seconds old, so the present lengths need a request of their own.
- * @param {string} target @param {Range} range
+ * Gets an object with its present values and rates, and the samples for its charts. A response with samples has the values of the last
+ * one, which may be half an hour old, so this takes two requests.
+ * @param {string} target @param {Range} range @param {string[]} kinds of samples
  */
-export async function getWithSamples(target, range) {
-  const columns = LENGTHS.flatMap((length) => [length, `queue_totals.${length}`]).join(",");
-  const [sampled, present] = await Promise.all([get(target, range.query("lengths", "msg_rates")), get(target, { columns })]);
-  for (const length of LENGTHS) (sampled.queue_totals ?? sampled)[length] = (present.queue_totals ?? present)[length];
-  return sampled;
+export async function getWithSamples(target, range, kinds = ["lengths", "msg_rates"]) {
+  const [present, sampled] = await Promise.all([get(target), get(target, range.query(...kinds))]);
+  copySamples(present, sampled);
+  return present;
 }
 
 /** @param {string} label @param {Details | undefined} details @param {number | undefined} current @returns {Series} */
 export function levels(label, details, current) {
-  return { label, current: current ?? 0, points: (details?.samples ?? []).map((one) => ({ x: one.timestamp, y: one.sample })).reverse() };
+  return { label, current, points: (details?.samples ?? []).map((one) => ({ x: one.timestamp, y: one.sample })).reverse() };
 }
 
 /**
  * The growth of a counter per second.
- * @param {string} label @param {Details | undefined} details @returns {Series}
+ * @param {string} label @param {Details | undefined} details none: nothing was counted, unless the object is unavailable
+ * @param {boolean} [isAvailable] @returns {Series}
  */
-export function rates(label, details) {
-  const { current, points } = levels(label, details, details?.rate);
+export function rates(label, details, isAvailable = true) {
+  const { current, points } = levels(label, details, isAvailable ? details?.rate ?? 0 : undefined);
   return { label, current, points: points.slice(1).map(({ x, y }, i) => ({ x, y: Math.max(0, (1000 * (y - points[i].y)) / (x - points[i].x)) })) };
 }
 
@@ -118,24 +128,27 @@ function Canvas() {
   return { oncreate: draw, onupdate: draw, onremove: () => drawn?.destroy(), view: ({ attrs }) => m("canvas[role=img]", { "aria-label": attrs.title }) };
 }
 
-/** @param {string} title @param {Series[]} series @param {(value: number) => string} format */
-export function chart(title, series, format = count) {
+/** @param {string} title @param {Series[]} received @param {(value: number | undefined) => string} format */
+export function chart(title, received, format = count) {
+  const keyOf = (/** @type {string} */ label) => JSON.stringify([segments(), title, label, new Range().current.age]);
+  const series = received.map((one) => ({ ...one, points: withHistory(keyOf(one.label), one.points) }));
   return section(title, m(".chart", m(Canvas, { title, series, format })),
     m("ul.legend", series.map(({ label, current }, i) => m("li", swatch(COLOURS[i]), label, m("strong", format(current))))));
 }
 
 /** @param {Depth} depth @param {MessageStats | undefined} stats @param {View[]} more */
 export function messageCharts(depth, stats, ...more) {
+  const isAvailable = typeof depth.messages_ready === "number";
   return m(".columns.charts",
     chart("Queued messages", [
       levels("Ready", depth.messages_ready_details, depth.messages_ready),
       levels("Unacked", depth.messages_unacknowledged_details, depth.messages_unacknowledged),
     ]),
     chart("Message rates (per second)", [
-      rates("Publish", stats?.publish_details),
-      rates("Deliver", stats?.deliver_get_details),
-      rates("Consumer ack", stats?.ack_details),
-      rates("Redelivered", stats?.redeliver_details),
+      rates("Publish", stats?.publish_details, isAvailable),
+      rates("Deliver", stats?.deliver_get_details, isAvailable),
+      rates("Consumer ack", stats?.ack_details, isAvailable),
+      rates("Redelivered", stats?.redeliver_details, isAvailable),
     ]),
     more);
 }

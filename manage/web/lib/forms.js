@@ -1,10 +1,10 @@
 // Forms. The browser keeps their values, so a refresh of the page's data leaves the user's input alone.
 import m from "mithril";
-import { act, asking, button, whileRunning } from "./actions.js";
+import { act, asking, button, isRepeatedClick, whileRunning } from "./actions.js";
 import { send } from "./api.js";
-import { text } from "./format.js";
+import { nameText } from "./format.js";
 import { parse } from "./json.js";
-import { state } from "./state.js";
+import { reasonOf, state } from "./state.js";
 
 /** @param {HTMLFormElement} element @returns {Fields} */
 export const fieldsOf = (element) => Object.fromEntries([...new FormData(element)].map(([name, value]) => [name, `${value}`]));
@@ -26,8 +26,18 @@ export function form(actions, ...content) {
       return result;
     });
   }
-  const buttons = Object.keys(actions).map((label, index) => m(index === 0 ? "button.primary" : "button", whileRunning(label), label));
+  const onclick = (/** @type {MouseEvent} */ event) => void (isRepeatedClick(event) && event.preventDefault());
+  const buttons = Object.keys(actions).map((label, index) => m(index === 0 ? "button.primary" : "button", { onclick, ...whileRunning(label) }, label));
   return m("form", { onsubmit }, content, m(".buttons", buttons));
+}
+
+/**
+ * Reports each edit of a form, so that a result which it has outdated can be removed.
+ * @param {(fields: Fields) => unknown} onEdit @param {View} content the form
+ */
+export function watched(onEdit, content) {
+  const listener = (/** @type {{target: HTMLInputElement}} */ { target }) => void (target.form && onEdit(fieldsOf(target.form)));
+  return m("div", { oninput: listener, onchange: listener }, content);
 }
 
 /** @param {string} label @param {string} name @param {Table} [attributes] */
@@ -36,8 +46,8 @@ export const input = (label, name, attributes) => m("label", label, m("input", {
 /** @param {string} label @param {string} name */
 export const required = (label, name) => input(label, name, { required: true });
 
-/** @param {string} label @param {string} name @param {string} [placeholder] */
-export const area = (label, name, placeholder) => m("label.wide", label, m("textarea", { name, placeholder, rows: 2 }));
+/** @param {string} label @param {string} name @param {string} [placeholder] @param {Table} [attributes] */
+export const area = (label, name, placeholder, attributes) => m("label.wide", label, m("textarea", { name, placeholder, rows: 2, ...attributes }));
 
 /** @param {string} label @param {string} name @param {boolean} [defaultChecked] */
 export const checkbox = (label, name, defaultChecked) => m("label.check", m("input[type=checkbox]", { name, defaultChecked }), label);
@@ -54,7 +64,7 @@ const KEEPS_CHOICE = {
 /** @param {string} label @param {string} name @param {string[]} values @param {(value: string) => void} [onChange] */
 export function select(label, name, values, onChange) {
   const onchange = (/** @type {{target: HTMLSelectElement}} */ event) => onChange?.(event.target.value);
-  return m("label", label, m("select", { name, onchange, ...KEEPS_CHOICE }, values.map((value) => m("option", { key: `=${value}`, value }, text(value)))));
+  return m("label", label, m("select", { name, onchange, ...KEEPS_CHOICE }, values.map((value) => m("option", { key: `=${value}`, value }, nameText(value)))));
 }
 
 /** Begins again with its first option when the user selects another vhost for all pages. */
@@ -67,7 +77,11 @@ export const vhostSelect = (vhosts = state.vhost ? [state.vhost] : state.vhosts)
  */
 export function jsonObject(value) {
   if (!/^\s*(\{|$)/.test(value)) throw new Error('Enter a JSON object, such as {"name": "value"}.');
-  return parse(value.trim() || "{}");
+  try {
+    return parse(value.trim() || "{}");
+  } catch (error) {
+    throw new Error(`This is not valid JSON: ${reasonOf(error)}.`);
+  }
 }
 
 /**
@@ -78,7 +92,7 @@ export const filled = (fields) => Object.fromEntries(Object.entries(fields).filt
 
 /**
  * A button that deletes an object after a question.
- * @param {string} label @param {string} question @param {() => string} target @param {string} [next] the address to show then
+ * @param {string} label @param {Question} question @param {() => string} target @param {string} [next] the address to show then
  */
 export function deleteButton(label, question, target, next) {
   async function remove() {

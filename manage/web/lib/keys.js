@@ -1,5 +1,6 @@
 // An editor for arguments and policy definitions, with the keys that the broker knows.
 import m from "mithril";
+import { agrees } from "./actions.js";
 import { get } from "./api.js";
 import { text } from "./format.js";
 import { jsonObject } from "./forms.js";
@@ -88,7 +89,7 @@ export class KeyEditor {
   confirmed() {
     const values = jsonObject(this.json);
     const warnings = Object.keys(values).map((key) => this.warningFor(key)).filter(Boolean);
-    return warnings.length === 0 || confirm(text(`${warnings.join("\n")}\nContinue?`)) ? values : null;
+    return warnings.length === 0 || agrees(...warnings, "Continue?") ? values : null;
   }
 
   /** @param {string} key @param {unknown} value undefined removes the key */

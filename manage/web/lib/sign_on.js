@@ -67,7 +67,7 @@ export async function bearerHeader() {
   if (!tokens) return undefined;
   if (tokens.refresh_token && Date.now() >= (tokens.renewAtMs ?? Infinity)) {
     // A provider may accept each refresh token only once.
-    renewal ??= post("token", { refresh_token: tokens.refresh_token })
+    renewal ??= post("token", { refresh_token: tokens.refresh_token, redirect_uri: returnAddress() })
       .then((renewed) => void (stored(TOKENS) && keep(renewed, tokens)), () => {})
       .finally(() => (renewal = null));
     await renewal;

@@ -1,8 +1,10 @@
 // The state that all pages share, and the loading of the current page.
 import m from "mithril";
 import { ApiError, get, path, unanswered } from "./api.js";
+import { forgetHistory } from "./history.js";
 
 const REFRESH_MS = 5000;
+const PATIENCE_MS = 8000; // longer than a node waits for an unresponsive peer
 export const SOON_MS = 1000;
 
 export const state = {
@@ -46,6 +48,17 @@ export async function rightsOn(vhost, name, exchange = false) {
  */
 export const inVhost = (list) => (state.vhost ? path(list, state.vhost) : list);
 
+/**
+ * The nodes in one of these states, as the last response reported them.
+ * @param {string[]} states
+ */
+export const nodesIn = (...states) => (state.login?.nodes ?? []).filter((node) => states.includes(node.state)).map((node) => node.name);
+
+export const absentNodes = () => nodesIn("down", "unresponsive");
+
+/** Without a majority or a disc node, every change of definitions fails. */
+export const mayChangeDefinitions = () => state.login?.has_majority !== false && state.login?.has_disc_node !== false;
+
 /** @param {unknown} error */
 export const reasonOf = (error) => (error instanceof Error ? error.message : String(error));
 
@@ -57,7 +70,10 @@ export async function loadLogin() {
 }
 
 /** @param {string} error is shown above it */
-export const showLoginForm = (error) => void Object.assign(state, { login: null, page: null, error });
+export function showLoginForm(error) {
+  forgetHistory();
+  Object.assign(state, { login: null, page: null, error });
+}
 
 let timer = 0;
 let delayMs = REFRESH_MS;
@@ -83,6 +99,18 @@ export async function renewLogin(work) {
 
 export const refreshIfWatched = () => void (document.hidden || state.isPaused || refresh());
 
+/** @param {unknown} error */
+const needsLogin = (error) => error instanceof ApiError && error.needsLogin;
+
+/** @param {Promise<unknown>} work */
+const errorOf = (work) => work.then(() => null, (thrown) => thrown);
+
+/** @param {Page} page whose load has not finished in time */
+function reportSlowLoad(page) {
+  if (page === state.page) state.error ||= "The node is not responding.";
+  m.redraw();
+}
+
 /** Loads the page. One load runs at a time, so that an older response cannot replace a newer one. */
 export async function refresh() {
   const page = state.page;
@@ -94,17 +122,20 @@ export async function refresh() {
   unanswered.clear();
   const beganMs = performance.now();
   // Behind a load balancer another node may answer, and rights change. If the node fails, the page has the better error.
-  const [, error] = await Promise.all([loadLogin().catch(() => {}), page.load().then(() => null, (thrown) => thrown)]);
+  const watchdog = setTimeout(reportSlowLoad, PATIENCE_MS, page);
+  const [loginError, pageError] = await Promise.all([errorOf(loadLogin()), errorOf(page.load())]);
+  clearTimeout(watchdog);
   if (page !== state.page) return;
   loading = null;
-  const hasLostLogin = error instanceof ApiError && error.needsLogin;
+  const error = pageError ?? loginError;
+  const hasLostLogin = [loginError, pageError].some(needsLogin);
   if (hasLostLogin && beganMs <= renewedMs) {
     timer = setTimeout(refresh, SOON_MS);
     return;
   }
   state.error = error ? reasonOf(error) : "";
   state.unanswered = [...unanswered].join(", ");
-  if (!error) state.isLoaded = true;
+  if (!pageError) state.isLoaded = true;
   if (hasLostLogin) showLoginForm("Your session has ended. Please log in again.");
   timer = setTimeout(delayMs === 0 ? refresh : refreshIfWatched, delayMs);
   m.redraw();

@@ -105,30 +105,34 @@ export class RemoteTable extends TableSettings {
     this.columns = columns;
   }
 
-  /** @param {string} target @returns {Promise<void>} */
-  async load(target) {
+  /**
+   * @param {string} target
+   * @param {(rows: Row[], query: string) => Promise<Row[]>} [arrange] may change the rows; equal queries ask for the same page
+   * @returns {Promise<void>}
+   */
+  async load(target, arrange) {
     const { filter, regex, sort, reverse } = this.values;
     const order = sort ? { sort, sort_reverse: Boolean(reverse) } : null;
+    const query = { page: this.page, page_size: PAGE_SIZE, name: filter, use_regex: Boolean(regex), ...order };
     try {
-      this.result = await get(target, { page: this.page, page_size: PAGE_SIZE, name: filter, use_regex: Boolean(regex), ...order });
+      /** @type {Paged<Row>} */ const result = await get(target, query);
+      this.result = { ...result, items: arrange ? await arrange(result.items, stringify([target, query])) : result.items };
     } catch (error) {
       // Settings from an address may be invalid. The user corrects them with the controls of this table.
       if (error instanceof ApiError && error.status === 400 && error.kind !== "page_out_of_range") return void (this.refusal = error.message);
       if (!(error instanceof ApiError) || error.kind !== "page_out_of_range" || this.page === 1) throw error;
       this.values.page = "";
-      return this.load(target);
+      return this.load(target, arrange);
     }
     this.refusal = "";
   }
 
-  /** @param {View} [more] between the controls and the rows */
-  view(more) {
+  view() {
     const onchange = () => this.change({ regex: this.values.regex ? "" : "true" });
     const regex = m("label.check", m("input[type=checkbox]", { checked: Boolean(this.values.regex), onchange }), "Regex");
     return [
       this.controls(this.columns, this.result.filtered_count, regex),
       this.refusal && m("p.hint.warning[role=alert]", this.refusal),
-      more,
       this.rowsView(this.columns, this.result.items),
     ];
   }

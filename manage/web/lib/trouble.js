@@ -29,12 +29,15 @@ function alarmSentences(nodes) {
  * One banner for all causes. Maintenance is intended, so alone it is only a warning.
  * @param {Login} login @param {string} unanswered the nodes whose data the page lacks @param {boolean} hasAdvice the page shows the remedies
  */
-export function troubleView({ nodes = [], has_majority: hasMajority = true }, unanswered, hasAdvice) {
+export function troubleView({ nodes = [], has_majority: hasMajority = true, has_disc_node: hasDiscNode = true, is_decommissioned: hasLeft }, unanswered, hasAdvice) {
+  // It no longer receives heartbeats, so all other nodes seem to be down.
+  if (hasLeft) return m("p.trouble.warning", m("strong", "This node has left the cluster."), " Open the management UI of another node.");
   const faults = [
     ...stateSentences(nodes, "down", "down"),
     ...stateSentences(nodes, "unresponsive", "unresponsive"),
     ...stateSentences(nodes, "not serving", "not serving clients"),
     ...(hasMajority ? [] : ["This node is not part of a majority, so definitions cannot be changed."]),
+    ...(hasDiscNode || !hasMajority ? [] : ["No disc node is running, so definitions cannot be changed."]),
     ...alarmSentences(nodes),
   ];
   const causes = [...faults, ...stateSentences(nodes, "maintenance", "in maintenance mode")];

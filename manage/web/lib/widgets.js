@@ -1,20 +1,21 @@
 // Small views that several pages use.
 import m from "mithril";
 import { address } from "./address.js";
-import { text } from "./format.js";
+import { nameText, text } from "./format.js";
 
 // Clients choose names and headers. Beyond these limits they are one text, so that they cannot fill a page with elements.
 const WORDS_LENGTH_MAX = 300;
 const PAIRS_LENGTH_MAX = 4000;
+const SHORT_LENGTH_MAX = 20;
 
 /**
- * A line may break after a separator, and elsewhere only if a word is longer than the line.
+ * A line may break after a separator, and elsewhere only if a word is longer than the line. A short name breaks only on a phone.
  * @param {unknown} value
  */
 export function name(value) {
-  const shown = text(value);
+  const shown = nameText(value);
   const words = shown.length > WORDS_LENGTH_MAX ? [shown] : shown.match(/[^._/:@]+[._/:@]*|[._/:@]+/g) ?? [];
-  return m("bdi", words.map((word, i) => [i > 0 && m("wbr"), word]));
+  return m("bdi", { class: shown.length <= SHORT_LENGTH_MAX ? "short" : undefined }, words.map((word, i) => [i > 0 && m("wbr"), word]));
 }
 
 /**
@@ -30,7 +31,7 @@ export const scrolling = (content) => m(".scroll[tabindex=0]", content);
 export const link = (...segments) => m("a", { href: address(...segments) }, name(segments[segments.length - 1]));
 
 /** @param {string} label @param {string} [tone] good, notice, warning or critical */
-export const badge = (label, tone = "") => m("span.badge", { class: tone }, text(label));
+export const badge = (label, tone = "") => m("span.badge", { class: tone }, nameText(label));
 
 /** @param {string} colour */
 export const swatch = (colour) => m("svg[width=10][height=10][aria-hidden=true]", m("rect[width=10][height=10]", { fill: colour }));
@@ -40,6 +41,12 @@ export const swatch = (colour) => m("svg[width=10][height=10][aria-hidden=true]"
  * @param {{state: string}} member
  */
 export const isAbsent = ({ state }) => state === "down" || state === "unresponsive";
+
+/**
+ * Whether the queue's owner has answered. If not, almost every action on the queue fails.
+ * @param {Queue} queue
+ */
+export const isReachable = (queue) => typeof queue.messages_ready === "number";
 
 /** @param {string} value */
 export function stateBadge(value) {
@@ -82,6 +89,7 @@ export function features(object) {
   const flags = { durable: object.durable, "auto-delete": object.auto_delete, exclusive: object.exclusive, internal: object.internal };
   return [
     Object.entries(flags).map(([label, isSet]) => isSet && badge(label)),
-    [object.policy, object.operator_policy].map((policy) => policy && badge(`policy ${policy}`, "notice")),
+    object.policy && badge(`policy ${object.policy}`, "notice"),
+    object.operator_policy && badge(`operator policy ${object.operator_policy}`, "notice"),
   ];
 }

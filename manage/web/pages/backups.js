@@ -2,6 +2,7 @@
 import m from "mithril";
 import { get } from "../lib/api.js";
 import { bytes, seconds, text } from "../lib/format.js";
+import { absentNodes } from "../lib/state.js";
 import { badge, facts, folded, name, section } from "../lib/widgets.js";
 
 /** @type {Fields} */
@@ -58,6 +59,7 @@ const instructionsView = () => folded("How to restore", m("ul",
     m("code", "-p VHOST"), " if the queue is not in the default virtual host.")));
 
 const setupView = () => section("No backups found",
+  absentNodes().length > 0 && m("p.hint.warning", `Backups on ${text(absentNodes().join(", "))} cannot be listed at the moment.`),
   m("p", "This page lists the backups in each running node's ", m("code", "backup.directory"),
     ". To back up the cluster every six hours and keep the newest four backups, add these settings to a node's configuration file and restart the node:"),
   m("pre", "backup.directory = /var/backups/warren\nbackup.interval = 21600\nbackup.keep = 4"),
@@ -67,13 +69,19 @@ const setupView = () => section("No backups found",
 /** @returns {Page} */
 export function backupsPage() {
   /** @type {Backup[][]} */ let backups;
+  /** @type {Backup[]} */ let failures;
   return {
     title: "Backups",
     async load() {
-      /** @type {Backup[]} */ const rows = await get("backups");
+      /** @type {Backup[]} */ const listed = await get("backups");
+      const rows = listed.filter((row) => !row.error);
+      failures = listed.filter((row) => row.error);
       rows.sort((one, other) => (other.created_at ?? "").localeCompare(one.created_at ?? ""));
       backups = grouped(rows, (row) => JSON.stringify([row.path, row.created_at, row.kind, row.state, row.state === "complete" && row.bytes]));
     },
-    view: () => (backups.length === 0 ? setupView() : [instructionsView(), backups.map(backupView)]),
+    view: () => [
+      failures.map((row) => m("p.banner", `Node ${text(row.node)} ${text(row.error)}.`)),
+      backups.length > 0 ? [instructionsView(), backups.map(backupView)] : failures.length === 0 && setupView(),
+    ],
   };
 }

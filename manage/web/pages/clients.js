@@ -2,8 +2,8 @@
 import m from "mithril";
 import { address } from "../lib/address.js";
 import { get, path } from "../lib/api.js";
-import { chart, Range, rates } from "../lib/chart.js";
-import { bytes, count, text, time } from "../lib/format.js";
+import { chart, getWithSamples, Range, rates } from "../lib/chart.js";
+import { bytes, count, counted, objectText, text, time } from "../lib/format.js";
 import { deleteButton } from "../lib/forms.js";
 import { hasTag, inVhost, state } from "../lib/state.js";
 import { LocalTable } from "../lib/table.js";
@@ -144,11 +144,16 @@ export function connectionPage(connectionName) {
   const problems = new Problems({ type: "connection", name: connectionName });
   /** @type {Connection} */ let connection;
   /** @type {Channel[]} */ let channels;
+  async function closingQuestion() {
+    /** @type {Channel[]} */ const open = await get(`${target()}/channels`);
+    const unacked = open.reduce((sum, channel) => sum + channel.messages_unacknowledged, 0);
+    return `Close ${objectText("connection", connection.vhost, connectionName)}, and requeue its ${counted(unacked, "unacked message")}?`;
+  }
   return {
     title: `Connection ${connectionName}`,
     problems,
     async load() {
-      [connection, channels] = await Promise.all([get(target(), range.query("data_rates")), get(`${target()}/channels`), problems.load(target())]);
+      [connection, channels] = await Promise.all([getWithSamples(target(), range, ["data_rates"]), get(`${target()}/channels`), problems.load(target())]);
     },
     view: () => [
       problems.view(),
@@ -168,7 +173,7 @@ export function connectionPage(connectionName) {
       chart("Data rates (per second)", [rates("From client", connection.recv_oct_details), rates("To client", connection.send_oct_details)], bytes),
       section("Channels", channelTable.view(CHANNEL_COLUMNS, channels)),
       (hasTag("administrator") || connection.user === state.login?.name) &&
-        m(".buttons", deleteButton("Close connection", `Close connection ${connectionName}?`, target, address("connections"))),
+        m(".buttons", deleteButton("Close connection", closingQuestion, target, address("connections"))),
     ],
   };
 }
@@ -199,7 +204,7 @@ export function channelPage(channelName) {
   return {
     title: `Channel ${channelName}`,
     async load() {
-      channel = await get(path("channels", channelName), range.query("msg_rates"));
+      channel = await getWithSamples(path("channels", channelName), range, ["msg_rates"]);
       connection ??= await get(path("connections", channel.connection_details.name), { columns: NAME_FIELDS });
     },
     view: () => [

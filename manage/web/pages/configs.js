@@ -1,10 +1,10 @@
 // The configuration values of the registry: a list, and an editor with the history of one value.
 import m from "mithril";
-import { asking, button } from "../lib/actions.js";
+import { agrees, asking, button } from "../lib/actions.js";
 import { address } from "../lib/address.js";
 import { ApiError, get, getOr, path, send } from "../lib/api.js";
 import { diff, diffView } from "../lib/diff.js";
-import { bytes, text, time } from "../lib/format.js";
+import { bytes, nameText, objectText, text, time } from "../lib/format.js";
 import { deleteButton, form, input, required, select, vhostSelect } from "../lib/forms.js";
 import { hasTag, inVhost, rightsOn } from "../lib/state.js";
 import { LocalTable, RemoteTable } from "../lib/table.js";
@@ -68,6 +68,7 @@ class Editor {
   content = "";
   type = "text";
   /** @type {ReturnType<typeof diff> | null} null: the user has not asked for them since the last input */ changes = null;
+  /** The base is no longer the value that the user began to edit. */ hasConflict = false;
 
   /** @param {() => string} target */
   constructor(target) {
@@ -80,17 +81,20 @@ class Editor {
 
   /** @param {Config | null} stored */
   reset(stored) {
-    Object.assign(this, { base: stored, content: stored?.content ?? "", type: stored?.type ?? "text", changes: null });
+    Object.assign(this, { base: stored, content: stored?.content ?? "", type: stored?.type ?? "text", changes: null, hasConflict: false });
   }
 
   /** Compares the draft with the value as it is now, which the save then expects. */
   async review() {
-    this.base = await find(this.target());
+    const stored = await find(this.target());
+    this.hasConflict ||= stored?.md5 !== this.base?.md5 || stored?.type !== this.base?.type;
+    this.base = stored;
     this.changes = diff(this.base?.content ?? "", this.content);
   }
 
   async save() {
     const { content, type } = this;
+    if (this.hasConflict && !agrees("Someone else has changed this config since you started editing. Overwrite their change?")) return;
     this.changes = null;
     try {
       await send("PUT", this.target(), { content, type, expected_md5: this.base?.md5 ?? ABSENT_MD5 });
@@ -100,6 +104,7 @@ class Editor {
       throw new Error("Not saved: the config was changed while you were editing it. Review the updated changes, then save again to overwrite it.");
     }
     this.base = await find(this.target());
+    this.hasConflict = false;
     return "Config saved.";
   }
 
@@ -113,7 +118,7 @@ class Editor {
     /** @type {Parameters<typeof form>[0]} */
     const actions = this.changes ? { Save: () => this.save() } : { "Review changes": () => this.review() };
     return form({ ...actions, Discard: async () => this.reset(stored) },
-      stored?.md5 !== this.base?.md5 && m("p.wide.banner", "The stored config has changed since you started editing."),
+      (this.hasConflict || stored?.md5 !== this.base?.md5) && m("p.wide.banner", "Conflict: the stored config has changed since you started editing."),
       m("label.wide", "Content", m("textarea[name=content][rows=14][spellcheck=false]", { value: this.content.replace(/\r\n?/g, "\n"), oninput: onContent })),
       input("Type", "type", { value: this.type, oninput: onType }),
       this.changes && m(".wide", m("h3", "Changes"), diffView(this.changes)));
@@ -147,7 +152,7 @@ export function configPage(vhost, group, id) {
   /** @param {HistoryEntry} one */
   function rollBack(one) {
     const effect = one.edit === "created" ? "This deletes the config." : "This also undoes all later edits.";
-    const question = `Roll back '${id}' to its state before entry ${one.entry}? ${effect}`;
+    const question = `Roll back ${objectText("config", vhost, id)} to its state before entry ${one.entry}? ${effect}`;
     return asking(question, () => send("POST", target("history", `${one.entry}`, "rollback")).then(() => "Config rolled back."));
   }
   /** @type {Column<HistoryEntry>[]} */
@@ -164,7 +169,8 @@ export function configPage(vhost, group, id) {
     },
   ];
   return {
-    title: `Config ${id}`,
+    title: `Config ${nameText(id)}`,
+    hasDraft: () => editor.isEdited(),
     async load() {
       [stored, history, { write: mayChange }] = await Promise.all([find(target()), get(target("history")), rightsOn(vhost, `config:${group}:${id}`)]);
       if (!editor.isEdited() && !editor.changes) editor.reset(stored);
@@ -178,7 +184,7 @@ export function configPage(vhost, group, id) {
       })),
       section("Config", mayChange ? editor.view(stored) : m("pre", text(stored?.content ?? ""))),
       section("History", shown && [m("h3", `Changes in entry ${shown.entry}`), diffView(shown.changes)], historyTable.view(columns, history)),
-      stored && mayChange && m(".buttons", deleteButton("Delete config", `Delete config '${id}'? Its history will be kept.`, target)),
+      stored && mayChange && m(".buttons", deleteButton("Delete config", `Delete ${objectText("config", vhost, id)}? Its history will be kept.`, target)),
     ],
   };
 }

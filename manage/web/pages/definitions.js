@@ -2,7 +2,7 @@
 import m from "mithril";
 import { asking } from "../lib/actions.js";
 import { get, request } from "../lib/api.js";
-import { count, text } from "../lib/format.js";
+import { count, quoted } from "../lib/format.js";
 import { form } from "../lib/forms.js";
 import { inVhost, state } from "../lib/state.js";
 import { section } from "../lib/widgets.js";
@@ -49,7 +49,7 @@ export function definitionsPage() {
   /** @type {File | undefined} */ let file;
   /** @param {{target: HTMLInputElement}} event */
   const onchange = (event) => (file = event.target.files?.[0]);
-  const scope = () => (state.vhost ? `virtual host '${text(state.vhost)}'` : "the cluster");
+  const scope = () => (state.vhost ? `virtual host ${quoted(state.vhost)}` : "the cluster");
   const question = () => `Import ${file?.name} into ${scope()}? Imported policies take effect immediately, and may drop messages or remove queue replicas.`;
   return {
     title: "Definitions",

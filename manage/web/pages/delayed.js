@@ -1,10 +1,13 @@
 // The messages that a delayed exchange holds.
 import m from "mithril";
-import { get, path, send } from "../lib/api.js";
-import { count, duration, text } from "../lib/format.js";
+import { button } from "../lib/actions.js";
+import { get, path } from "../lib/api.js";
+import { count, duration, objectText, quoted, shortened, text } from "../lib/format.js";
 import { filled, form } from "../lib/forms.js";
 import { badge, facts, section, tiles } from "../lib/widgets.js";
 import { MessageTools, contentInputs } from "./messages.js";
+
+const COMPARED_LETTERS = 1000;
 
 export class DelayedMessages extends MessageTools {
   collection = "delayed";
@@ -13,18 +16,27 @@ export class DelayedMessages extends MessageTools {
   async load() {
     [this.held] = await get(path("delayed", ...this.names));
     await super.load();
+    this.follow(this.held?.messages_delayed);
   }
 
   jobPath() {
     return path("delayed", ...this.names, "purge");
   }
 
-  /** @param {Fields} filter */
-  async purge(filter) {
-    const which = Object.keys(filter).length > 0 ? "matching" : "delayed";
-    if (!confirm(text(`Are you sure you want to purge all ${which} messages from '${this.names[1]}'?`))) return;
-    this.job = await send("POST", this.jobPath(), filter);
-    this.found = null;
+  /** @param {Fields} filter @param {Report} report */
+  purge(filter, report) {
+    const [vhost, exchange] = this.names;
+    return this.startConfirmed("purge", filter, (messages) => `Purge ${messages} from ${objectText("exchange", vhost, exchange)}?`, report);
+  }
+
+  /** @param {Message} message */
+  cancelButton({ cursor, routing_key, payload, payload_encoding }) {
+    const [vhost, exchange] = this.names;
+    const question = (/** @type {string} */ messages) => `Cancel ${messages}, ${quoted(shortened(payload, 60))}, in ${objectText("exchange", vhost, exchange)}?`;
+    // Cursors start again when the exchange is deleted and declared, so the message must also look the same.
+    const body = payload_encoding === "base64" ? "" : [...payload].slice(0, COMPARED_LETTERS).join("");
+    const cancel = (/** @type {Report} */ report) => this.startConfirmed("purge", filled({ cursor, routing_key, body }), question, report);
+    return button("Cancel this message", cancel, { class: "danger" });
   }
 
   view() {
@@ -40,8 +52,11 @@ export class DelayedMessages extends MessageTools {
       ],
       this.rights.read && this.rights.configure && [
         m("p.muted", "Browse shows messages in arrival order without removing them."),
-        form({ Browse: (fields) => this.browse(filled(fields)), Purge: (fields) => this.purge(filled(fields)) }, contentInputs()),
-        this.resultsView(),
+        this.watchedForm(form({
+          Browse: (fields) => this.browse(filled(fields)),
+          Purge: (fields, report) => this.purge(filled(fields), report),
+        }, contentInputs())),
+        this.resultsView((message) => this.cancelButton(message)),
       ]);
   }
 }

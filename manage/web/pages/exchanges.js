@@ -1,12 +1,13 @@
 // The list of exchanges, and one exchange with its routes.
 import m from "mithril";
 import { address } from "../lib/address.js";
-import { get, path, send } from "../lib/api.js";
-import { chart, Range, rates } from "../lib/chart.js";
-import { rate } from "../lib/format.js";
-import { checkbox, deleteButton, form, input, required, select, vhostSelect } from "../lib/forms.js";
+import { create, get, path, send } from "../lib/api.js";
+import { chart, getWithSamples, Range, rates } from "../lib/chart.js";
+import { counted, firstLines, nameText, objectText, quoted, rate } from "../lib/format.js";
+import { checkbox, deleteButton, form, input, required, select, vhostSelect, watched } from "../lib/forms.js";
+import { stringify } from "../lib/json.js";
 import { KeyEditor, loadKnownKeys } from "../lib/keys.js";
-import { inVhost, rightsOn, vhostsWith } from "../lib/state.js";
+import { inVhost, mayChangeDefinitions, rightsOn, vhostsWith } from "../lib/state.js";
 import { LocalTable, RemoteTable } from "../lib/table.js";
 import { badge, facts, features, folded, link, name, pairs, section, tiles } from "../lib/widgets.js";
 import { DelayedMessages } from "./delayed.js";
@@ -28,14 +29,15 @@ const COLUMNS = [
 function addForm(types, keys) {
   /** @param {Fields} fields */
   async function addExchange(fields) {
+    if (fields.name.startsWith("amq.")) throw new Error("Names that begin with 'amq.' are reserved for the broker's own exchanges.");
     const given = keys.confirmed();
     if (!given) return;
     const flags = Object.fromEntries(["durable", "auto_delete", "internal"].map((flag) => [flag, flag in fields]));
-    await send("PUT", path("exchanges", fields.vhost, fields.name), { type: fields.type, ...flags, arguments: given });
+    await create(path("exchanges", fields.vhost, fields.name), { type: fields.type, ...flags, arguments: given });
     return "Exchange added.";
   }
   const vhosts = vhostsWith("configure");
-  return vhosts.length > 0 && folded("Add a new exchange", form({ "Add exchange": addExchange },
+  return vhosts.length > 0 && mayChangeDefinitions() && folded("Add a new exchange", form({ "Add exchange": addExchange },
     vhostSelect(vhosts), required("Name", "name"), select("Type", "type", types, (type) => (keys.types = [type])),
     checkbox("Durable", "durable", true), checkbox("Auto delete", "auto_delete"), checkbox("Internal", "internal"), keys.view()));
 }
@@ -56,6 +58,21 @@ export function exchangesPage() {
   };
 }
 
+/** @param {Exchange} exchange */
+async function deletionQuestion({ vhost, name: source, type }) {
+  /** @type {[{kind: string, name: string}[], Binding[], DelayedExchange[]]} */
+  const [senders, bindings, [held]] = await Promise.all([
+    get(path("exchanges", vhost, source, "sources")),
+    get(path("exchanges", vhost, source, "bindings", "source")),
+    type === "x-delayed-message" ? get(path("delayed", vhost, source)) : [],
+  ]);
+  const losses = senders.map((one) => (one.kind === "queue"
+    ? `Queue ${quoted(one.name)} dead-letters to it, and would no longer be able to keep rejected and expired messages.`
+    : `It is the alternate exchange of ${quoted(one.name)}, which would drop unroutable messages.`));
+  const messages = held ? ` and ${counted(held.messages_delayed, "delayed message")}` : "";
+  return `Delete ${objectText("exchange", vhost, source)}, with ${counted(bindings.length, "binding")}${messages}?\n${firstLines(losses)}`.trim();
+}
+
 /** @param {string} vhost @param {string} source @returns {Page} */
 export function exchangePage(vhost, source) {
   const target = () => path("exchanges", vhost, source);
@@ -69,17 +86,23 @@ export function exchangePage(vhost, source) {
   /** @type {Rights} */ let rights;
   /** @type {Binding[]} */ let bindings = [];
   /** @type {{queues: string[], bindings: Binding[], omitted: number} | null} */ let route = null;
-  const actions = {
-    "Explain route": async (/** @type {Fields} */ fields) => void (route = await send("POST", `${target()}/explain`, fields)),
-    "Show bindings": async () => void (route = null),
-  };
+  let explained = ""; // the fields of the form, as JSON
+  /** @param {Fields} fields */
+  async function explain(fields) {
+    [route, explained] = [null, stringify(fields)];
+    route = await send("POST", `${target()}/explain`, fields);
+  }
+  const actions = { "Explain route": explain, "Show bindings": async () => void (route = null) };
   return {
-    title: `Exchange ${source}`,
+    title: `Exchange ${nameText(source)}`,
     problems,
     async load() {
-      [exchange, rights] = await Promise.all([get(target(), range.query("msg_rates")), rightsOn(vhost, source, true), problems.load()]);
+      [exchange, rights] = await Promise.all([getWithSamples(target(), range, ["msg_rates"]), rightsOn(vhost, source, true), problems.load()]);
       if (isDelayed()) await delayed.load();
-      if (!isDefault) bindings = (await Promise.all(["destination", "source"].map((end) => get(`${target()}/bindings/${end}`)))).flat();
+      if (isDefault) return;
+      const loaded = (await Promise.all(["destination", "source"].map((end) => get(`${target()}/bindings/${end}`)))).flat();
+      if (stringify(loaded) !== stringify(bindings)) route = null;
+      bindings = loaded;
     },
     view: () => [
       tiles({ Type: exchange.type, "Message rate in": rate(exchange.message_stats?.publish_in_details), "Message rate out": rate(exchange.message_stats?.publish_out_details) }),
@@ -87,7 +110,8 @@ export function exchangePage(vhost, source) {
       isDelayed() && delayed.view(),
       section("Routing",
         isDefault && m("p.muted", "The default exchange routes each message to the queue whose name is the routing key."),
-        form(actions, input("Routing key", "routing_key"), input("Headers", "headers", { placeholder: "name=value, or JSON" }), input("Limit to queue", "queue")),
+        watched((fields) => stringify(fields) !== explained && (route = null), form(actions,
+          input("Routing key", "routing_key"), input("Headers", "headers", { placeholder: "name=value, or JSON" }), input("Limit to queue", "queue"))),
         route && m("p", "The message would reach ",
           route.queues.length > 0 ? route.queues.map((queue) => badge(queue, "good")) : badge("no queue", "critical"),
           route.omitted > 0 && `${route.omitted} bindings are not shown.`),
@@ -98,8 +122,8 @@ export function exchangePage(vhost, source) {
       section("Details", facts({ "Virtual host": name(vhost), Features: features(exchange), Arguments: pairs(exchange.arguments) })),
       !isDefault && rights.read && bindForm(vhost, { source }),
       rights.write && !exchange.internal && publishForm(vhost, source),
-      rights.configure && !source.startsWith("amq.") && m(".buttons", deleteButton("Delete exchange",
-        `Delete exchange '${source}' and its bindings${isDelayed() ? ", including its delayed messages" : ""}?`, target, address("exchanges"))),
+      rights.configure && !source.startsWith("amq.") &&
+        m(".buttons", deleteButton("Delete exchange", () => deletionQuestion(exchange), target, address("exchanges"))),
     ],
   };
 }

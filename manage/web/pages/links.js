@@ -2,18 +2,19 @@
 import m from "mithril";
 import { button } from "../lib/actions.js";
 import { get, path, send } from "../lib/api.js";
-import { count } from "../lib/format.js";
-import { area, deleteButton, filled, form, input, jsonObject, required, select, vhostSelect } from "../lib/forms.js";
+import { count, objectText, text } from "../lib/format.js";
+import { deleteButton } from "../lib/forms.js";
 import { hasTag, inVhost, state } from "../lib/state.js";
 import { LocalTable, table } from "../lib/table.js";
-import { badge, folded, link, name, section } from "../lib/widgets.js";
+import { badge, link, name, section } from "../lib/widgets.js";
+import { shovelForm, upstreamForm } from "./link_forms.js";
 
 /** @typedef {Record<string, string> & {forwarded: number, unroutable: number, pending: number, moved: number, left: number}} Row */
 
 /** @param {string} label @param {string | undefined} reason */
 function condition(label, reason) {
   const tone = ["terminated", "error", "failed"].includes(label) ? "critical" : reason ? "warning" : label === "starting" ? "" : "good";
-  return [badge(label, tone), reason && m("div", name(reason))];
+  return [badge(label, tone), reason && m("div", text(reason))];
 }
 
 /** @param {string} uri @param {string | undefined} object */
@@ -31,8 +32,10 @@ const COMMON = [
   { title: "Pending", numeric: true, optional: true, cell: (row) => count(row.pending) },
 ];
 
-/** @type {Column<Row>[]} */
-const SHOVELS = [
+/** @typedef {ReturnType<typeof shovelForm>} LinkForm */
+
+/** @param {LinkForm} editor @returns {Column<Row>[]} */
+const shovelColumns = (editor) => [
   { title: "Name", cell: (row) => name(row.name) },
   { title: "State", cell: (row) => condition(row.state, row.reason) },
   { title: "Source", optional: true, cell: (row) => place(row.src_uri, row.src_queue ?? row.src_exchange) },
@@ -40,8 +43,8 @@ const SHOVELS = [
   ...COMMON,
   {
     title: "",
-    cell: (row) => hasTag("policymaker") && m(".buttons", restartButton(path("shovels", "vhost", row.vhost, row.name)),
-      deleteButton("Delete", `Delete shovel '${row.name}'?`, () => path("shovels", "vhost", row.vhost, row.name))),
+    cell: (row) => hasTag("policymaker") && m(".buttons", editor.editButton(row.vhost, row.name), restartButton(path("shovels", "vhost", row.vhost, row.name)),
+      deleteButton("Delete", `Delete ${objectText("shovel", row.vhost, row.name)}?`, () => path("shovels", "vhost", row.vhost, row.name))),
   },
 ];
 
@@ -54,14 +57,15 @@ const LINKS = [
   { title: "", cell: (row) => hasTag("policymaker") && restartButton(path("federation-links", "vhost", row.vhost, row.id, row.node)) },
 ];
 
-/** @type {Column<Row>[]} */
-const UPSTREAMS = [
+/** @param {LinkForm} editor @returns {Column<Row>[]} */
+const upstreamColumns = (editor) => [
   { title: "Name", cell: (row) => name(row.name) },
   COMMON[0],
   {
     title: "",
-    cell: (row) => deleteButton("Delete", `Delete upstream '${row.name}'? Messages waiting on the upstream for federated exchanges will also be deleted.`,
-      () => path("parameters", "federation-upstream", row.vhost, row.name)),
+    cell: (row) => m(".buttons", editor.editButton(row.vhost, row.name), deleteButton("Delete",
+      `Delete ${objectText("upstream", row.vhost, row.name)}? Messages waiting on the upstream for federated exchanges will also be deleted.`,
+      () => path("parameters", "federation-upstream", row.vhost, row.name))),
   },
 ];
 
@@ -74,39 +78,26 @@ const MIGRATIONS = [
   { title: "Remaining", numeric: true, cell: (row) => count(row.left) },
 ];
 
-/** @param {string} component @param {string} message */
-const setParameter = (component, message) => async (/** @type {Fields} */ { vhost, name: title, more, ...keys }) => {
-  await send("PUT", path("parameters", component, vhost, title), { value: { ...filled(keys), ...jsonObject(more) } });
-  return message;
-};
-
-const LOCAL = { required: true, placeholder: "amqp://user:password@host/vhost, or amqp:///vhost" };
-
-const shovelForm = () => folded("Add / update a shovel", form({ "Add / update shovel": setParameter("shovel", "Shovel saved.") },
-  vhostSelect(), required("Name", "name"), input("Source URI", "src-uri", LOCAL), input("Source queue", "src-queue"),
-  input("Destination URI", "dest-uri", LOCAL), input("Destination queue", "dest-queue"),
-  select("Auto-delete", "src-delete-after", ["never", "queue-length"]), area("Additional parameters", "more", '{"dest-exchange": "orders"}')));
-
-const upstreamForm = () => folded("Add / update an upstream",
-  form({ "Add / update upstream": setParameter("federation-upstream", "Upstream saved. To use it, set the federation-upstream key in a policy.") },
-    vhostSelect(), required("Name", "name"), input("URI", "uri", LOCAL), area("Additional parameters", "more", '{"max-hops": 2}')));
-
 /** @returns {Page} */
 export function linksPage() {
   const tables = ["shovels", "links", "migrations"].map((id) => new LocalTable(id));
   /** @type {Row[][]} */ let [shovels, links, migrations, upstreams] = [[], [], [], []];
+  const [shovelEditor, upstreamEditor] = [shovelForm(), upstreamForm()];
   const isShown = (/** @type {Row} */ row) => !state.vhost || row.vhost === state.vhost;
   return {
     title: "Shovels and federation",
+    isEditing: () => Boolean(shovelEditor.edited ?? upstreamEditor.edited),
     async load() {
       [shovels, links, migrations, upstreams] = await Promise.all([get(inVhost("shovels")), get(inVhost("federation-links")), get("migrations"),
         hasTag("policymaker") ? get("parameters/federation-upstream", { columns: "vhost,name" }) : []]);
     },
     view: () => [
       migrations.length > 0 && section("Migrations", tables[2].view(MIGRATIONS, migrations.filter(isShown))),
-      section("Shovels", tables[0].view(SHOVELS, shovels)),
+      section("Shovels", tables[0].view(shovelColumns(shovelEditor), shovels)),
       section("Federation links", tables[1].view(LINKS, links)),
-      hasTag("policymaker") && [section("Federation upstreams", table(UPSTREAMS, upstreams.filter(isShown))), shovelForm(), upstreamForm()],
+      hasTag("policymaker") && [
+        section("Federation upstreams", table(upstreamColumns(upstreamEditor), upstreams.filter(isShown))), shovelEditor.view(), upstreamEditor.view(),
+      ],
     ],
   };
 }

@@ -1,11 +1,11 @@
 // The mirrors and members of a queue, and the forms that change them, its owner or its type.
 import m from "mithril";
-import { button } from "../lib/actions.js";
+import { agrees, button } from "../lib/actions.js";
 import { path, send } from "../lib/api.js";
-import { text } from "../lib/format.js";
+import { firstLines, objectText, text } from "../lib/format.js";
 import { form, select } from "../lib/forms.js";
-import { hasTag } from "../lib/state.js";
-import { badge, folded, name, section } from "../lib/widgets.js";
+import { absentNodes, hasTag, mayChangeDefinitions, nodesIn } from "../lib/state.js";
+import { badge, folded, isReachable, name, section } from "../lib/widgets.js";
 
 /** @type {Record<string, string>} */
 const TONES = { "in sync": "good", "catching up": "warning", down: "critical" };
@@ -43,13 +43,17 @@ export function placeOf({ node, members, online = [], slave_nodes = [], synchron
 /** @param {Queue} queue */
 export function mirrorsOf(queue) {
   const { mirrors, synchronised_mirrors: ready } = placeOf(queue);
-  const [good, bad, tone] = queue.members ? ["online", "down", "critical"] : ["in sync", "not in sync", "warning"];
-  return mirrors.length > 0 && mirrors.map((node) => (ready.includes(node) ? badge(`${node} ${good}`, "good") : badge(`${node} ${bad}`, tone)));
+  /** @param {string} node */
+  function mirrorView(node) {
+    if (absentNodes().includes(node) || (queue.members && !ready.includes(node))) return badge(`${node} down`, "critical");
+    return ready.includes(node) ? badge(`${node} ${queue.members ? "online" : "in sync"}`, "good") : badge(`${node} not in sync`, "warning");
+  }
+  return mirrors.length > 0 && mirrors.map(mirrorView);
 }
 
 /** @param {Queue} queue @param {string[]} nodes of the cluster */
 export function mirrorActions(queue, nodes) {
-  if (!hasTag("administrator")) return null;
+  if (!hasTag("administrator") || !isReachable(queue)) return null;
   const { mirrors, synchronised_mirrors: ready } = placeOf(queue);
   /** @param {string} action @param {Fields} body @param {string} done */
   const post = (action, body, done) => send("POST", path("queues", queue.vhost, queue.name, action), body).then(() => done);
@@ -57,7 +61,7 @@ export function mirrorActions(queue, nodes) {
   const cancel = () => post("actions", { action: "cancel_sync" }, "Synchronisation canceled.");
   const transfer = (/** @type {Fields} */ { node }) => post("transfer", { node }, `Queue transferred to ${node}.`);
   // An in-sync mirror comes first, because it takes over without copying.
-  const targets = [...new Set([...ready, ...nodes])].filter((node) => node !== queue.node);
+  const targets = [...new Set([...ready, ...nodes])].filter((node) => node !== queue.node && nodesIn("running").includes(node));
   const [heading, label] = hasLeader(queue) ? ["Transfer leadership", "New leader"] : ["Transfer ownership", "New owner"];
   return [
     !queue.members && ready.length < mirrors.length && m("p.buttons", button("Synchronise", synchronise), button("Cancel synchronisation", cancel)),
@@ -72,25 +76,35 @@ export function mirrorActions(queue, nodes) {
 export function membersView(queue, members, table, nodes) {
   /** @param {string} method @param {string} action @param {string} node */
   async function change(method, action, node) {
-    if (action === "add" && !queue.partitions && members.some((one) => one.node === node && one.membership !== "leaving")) {
-      throw new Error(`${node} is already a member.`);
-    }
     await send(method, path("queues", queue.type, queue.vhost, queue.name, "replicas", action), { node });
     return "Membership change started.";
   }
-  return section("Members", table.view(COLUMNS.slice(queue.partitions ? 0 : 1), members), nodes.length > 1 && form({
-    "Add member": ({ node }) => change("POST", "add", node),
-    "Delete member": async ({ node }) => (confirm(text(`Delete the replica on ${node}?`)) ? change("DELETE", "delete", node) : undefined),
-  }, select("Node", "node", nodes)));
+  const staying = members.filter((one) => one.membership !== "leaving");
+  const seatsOf = (/** @type {string} */ node) => staying.filter((one) => one.node === node).length;
+  const partitions = queue.partitions ?? 1;
+  const addable = nodes.filter((node) => seatsOf(node) < partitions && nodesIn("running", "maintenance").includes(node));
+  const removable = staying.length > partitions ? nodes.filter((node) => seatsOf(node) > 0) : [];
+  /** @param {Fields} fields */
+  async function remove({ node }) {
+    const left = staying.filter((one) => one.node !== node);
+    const hasMajority = 2 * left.filter((one) => one.state === "in sync").length > left.length;
+    const warning = !hasMajority && "The remaining members have no majority that is in sync, so the change waits until they do.";
+    if (agrees(`Delete the replica of ${objectText("queue", queue.vhost, queue.name)} on ${node}?`, warning)) return change("DELETE", "delete", node);
+  }
+  return section("Members", table.view(COLUMNS.slice(queue.partitions ? 0 : 1), members), mayChangeDefinitions() && [
+    addable.length > 0 && form({ "Add member": ({ node }) => change("POST", "add", node) }, select("New member", "node", addable)),
+    removable.length > 0 && form({ "Delete member": remove }, select("Member", "node", removable)),
+  ]);
 }
 
 /** @param {Queue} queue */
 export function convertForm(queue) {
-  if (!hasTag("administrator") || queue.type === "stream" || !queue.durable || queue.exclusive || queue.auto_delete) return null;
+  if (!hasTag("administrator") || !isReachable(queue) || queue.type === "stream" || !queue.durable || queue.exclusive || queue.auto_delete) return null;
   const type = queue.type === "quorum" ? "classic" : "quorum";
   async function convert() {
-    const question = `Convert '${queue.name}' to a classic queue? Its replicas on other nodes will be deleted, unless a policy with ha-mode keeps them as mirrors.`;
-    if (type === "classic" && !confirm(text(question))) return;
+    /** @type {PolicyEffect[]} */ const effects = await send("POST", path("queues", queue.vhost, queue.name, "convert", "preview"), { type });
+    const warnings = effects.filter((one) => one.harm).map((one) => `Warning: ${one.harm}.`);
+    if (warnings.length > 0 && !agrees(`Convert ${objectText("queue", queue.vhost, queue.name)} to a ${type} queue?`, firstLines(warnings))) return;
     await send("POST", path("queues", queue.vhost, queue.name, "convert"), { type });
     return `Converted to a ${type} queue.`;
   }

@@ -2,9 +2,9 @@
 import m from "mithril";
 import { asking, button } from "../lib/actions.js";
 import { get, path, send } from "../lib/api.js";
-import { chart, levels, Range } from "../lib/chart.js";
+import { chart, getWithSamples, levels, Range } from "../lib/chart.js";
 import { bytes, count, duration, text } from "../lib/format.js";
-import { hasTag } from "../lib/state.js";
+import { hasTag, nodesIn } from "../lib/state.js";
 import { LocalTable, table } from "../lib/table.js";
 import { badge, facts, link, name, section, stateBadge } from "../lib/widgets.js";
 import { NodeLog } from "./log.js";
@@ -14,7 +14,15 @@ import { Problems } from "./problems.js";
 export function maintenanceButton(node, isDrained) {
   /** @param {string} action @param {string} done */
   const post = (action, done) => () => send("POST", path("nodes", node, action), {}).then(() => done);
-  const question = `Put ${node} into maintenance mode? It will close its client connections and transfer its replicated queues to other nodes.`;
+  async function question() {
+    /** @type {ClusterReport} */ const report = await get("cluster");
+    const stop = report.nodes.find((member) => member.name === node)?.if_stopped;
+    const consequence = nodesIn("running").some((other) => other !== node)
+      ? "It will close its client connections and transfer its replicated queues to other nodes."
+      : "It is the last node that serves clients. All clients will be disconnected, and none can connect until you revive a node.";
+    const risks = stop?.safe === false ? ["If you stop it now:", ...stop.effects] : [];
+    return [`Put ${node} into maintenance mode? ${consequence}`, ...risks].join("\n");
+  }
   return hasTag("administrator") && m("p.buttons", isDrained
     ? button("Revive", post("revive", `${node} is serving clients again.`))
     : button("Drain", asking(question, post("drain", `${node} is in maintenance mode.`))));
@@ -108,7 +116,7 @@ export function nodePage(nodeName) {
     problems,
     async load() {
       const target = path("nodes", nodeName);
-      [node, listeners] = await Promise.all([get(target, range.query("node_stats")), loadListeners(), log?.load(), problems.load(target)]);
+      [node, listeners] = await Promise.all([getWithSamples(target, range, ["node_stats"]), loadListeners(), log?.load(), problems.load(target)]);
     },
     view: () => [
       problems.view(),
@@ -120,7 +128,7 @@ export function nodePage(nodeName) {
       node.running && listenersView(listenerTable, LISTENER_COLUMNS.slice(1), listeners, [node]),
       node.running && section("Health", healthFacts(node)),
       node.auth_backends && section("Authentication backends", table(BACKEND_COLUMNS, node.auth_backends)),
-      section("Details", facts({ "Worker threads": count(node.processors), "Data directory": name(node.db_dir) })),
+      section("Details", facts({ "Worker threads": count(node.processors), "Data directory": node.db_dir && name(node.db_dir) })),
       log?.view(),
     ],
   };

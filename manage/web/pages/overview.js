@@ -1,10 +1,10 @@
 // Totals, rates, alarms and problems of the cluster.
 import m from "mithril";
-import { address } from "../lib/address.js";
+import { address, withSettings } from "../lib/address.js";
 import { get } from "../lib/api.js";
 import { chart, getWithSamples, messageCharts, Range, rates } from "../lib/chart.js";
 import { count, rate } from "../lib/format.js";
-import { hasTag } from "../lib/state.js";
+import { hasTag, state } from "../lib/state.js";
 import { section, tiles } from "../lib/widgets.js";
 import { nodesTable } from "./nodes.js";
 import { problemsView } from "./problems.js";
@@ -33,7 +33,7 @@ export function overviewPage() {
   /** @type {Diagnosis | false} */ let diagnosis;
   /** @type {BrokerNode[] | false} */ let nodes;
   /** @param {string} kind */
-  const total = (kind) => m("a", { href: address(kind) }, count(overview.object_totals[kind]));
+  const total = (kind) => m("a", { href: withSettings(address(kind), { vhost: "" }) }, count(overview.object_totals[kind]));
   return {
     title: "Overview",
     async load() {
@@ -43,6 +43,7 @@ export function overviewPage() {
       ]);
     },
     view: () => [
+      state.vhost && m("p.hint.notice", "The overview shows all virtual hosts, not only the selected one."),
       tiles({
         Ready: count(overview.queue_totals.messages_ready),
         Unacked: count(overview.queue_totals.messages_unacknowledged),

@@ -1,7 +1,8 @@
 // The partitions of a queue: a map of its slots, a table, and the form that changes their number.
 import m from "mithril";
+import { agrees } from "../lib/actions.js";
 import { path, send } from "../lib/api.js";
-import { count, text } from "../lib/format.js";
+import { count, objectText } from "../lib/format.js";
 import { form, input } from "../lib/forms.js";
 import { hasTag } from "../lib/state.js";
 import { table } from "../lib/table.js";
@@ -20,9 +21,9 @@ const colour = (one) => `hsl(${(one.partition * 137) % 360} 45% 52%)`;
  * A partition reports only its consumer's tag, which several connections may use.
  * @param {Queue} queue @param {Partition} partition
  */
-function consumerOf({ consumer_details: all = [] }, { consumer: tag = "" }) {
+function consumerOf({ consumer_details: all = [] }, { consumer: tag }) {
   const matching = all.filter((consumer) => consumer.consumer_tag === tag);
-  return matching.length === 1 ? consumerName(matching[0]) : tag;
+  return matching.length === 1 ? consumerName(matching[0]) : tag ?? "";
 }
 
 /** @param {Queue} queue @returns {Column<Partition>[]} */
@@ -35,7 +36,7 @@ const columnsOf = (queue) => [
   { title: "Incoming", numeric: true, optional: true, cell: (one) => `${count(one.publish_rate)}/s` },
   { title: "Deliver", numeric: true, optional: true, cell: (one) => `${count(one.deliver_rate)}/s` },
   { title: "Consumer", optional: true, cell: (one) => name(consumerOf(queue, one)) },
-  { title: "Waiting for", cell: (one) => name(one.waits_for) },
+  { title: "Waiting for", cell: (one) => name(one.waits_for ?? "") },
 ];
 
 /**
@@ -77,7 +78,7 @@ export function partitionsForm(queue) {
       !queue.partitions && "Partitioning cannot be undone, and message order is preserved only among messages with the same key.",
       hasLengthLimit(queue) && "Each partition gets an equal share of the length limit, so the queue may drop or reject messages sooner.",
     ].filter(Boolean);
-    if (warnings.length > 0 && !confirm(text(`Set the partition count of queue '${queue.name}' to ${fields.count}?\n${warnings.join("\n")}`))) return;
+    if (warnings.length > 0 && !agrees(`Set the partition count of ${objectText("queue", queue.vhost, queue.name)} to ${fields.count}?`, ...warnings)) return;
     await send("PUT", path("queues", queue.vhost, queue.name, "partitions"), { count: Number(fields.count) });
     return "Partition count set.";
   }

@@ -63,8 +63,8 @@ const DEATH_COLUMNS = [
   { title: "Other", cell: ({ queue, reason, count, time, exchange, "routing-keys": keys, ...other }) => pairs(other) },
 ];
 
-/** @param {Message} message */
-export function messageView(message) {
+/** @param {Message} message @param {View} [actions] */
+export function messageView(message, actions) {
   const { "x-death": deaths, ...headers } = message.properties.headers ?? {};
   const hasDeaths = Array.isArray(deaths) && deaths.length <= DEATHS_MAX && deaths.every((death) => death instanceof Object);
   return m("details.message",
@@ -79,5 +79,6 @@ export function messageView(message) {
       Payload: [bytes(message.payload_bytes), message.payload_bytes > SHOWN_BYTES && `; showing the first ${bytes(SHOWN_BYTES)}`],
     }),
     hasDeaths && [m("h3", "x-death"), table(DEATH_COLUMNS, deaths)],
-    m(Body, { message }));
+    m(Body, { message }),
+    actions && m(".buttons", actions));
 }

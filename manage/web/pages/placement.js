@@ -3,7 +3,7 @@ import m from "mithril";
 import { asking, button } from "../lib/actions.js";
 import { path, send } from "../lib/api.js";
 import { bytes, count, seconds, text } from "../lib/format.js";
-import { hasTag } from "../lib/state.js";
+import { absentNodes, hasTag } from "../lib/state.js";
 import { table } from "../lib/table.js";
 import { link, name, section, stateBadge } from "../lib/widgets.js";
 
@@ -13,6 +13,7 @@ function decommissionButton({ node, state }) {
   if (state === "decommissioning") {
     return button("Cancel decommission", () => send("DELETE", target).then(() => `${node} will stay in the cluster.`));
   }
+  if (absentNodes().includes(node)) return null;
   const question = `Move all queues off ${node}, and then remove it from the cluster?`;
   return button("Decommission", asking(question, () => send("POST", target, {}).then(() => `Moving queues off ${node}.`)));
 }

@@ -15,22 +15,24 @@ const STALLED_S = 30; // equals kBacklogPatience_s
 /** @type {Fields} The badges of the rules that report a hanging consumer. */
 const HANGING = { consumers_stalled: "stalled", consumer_not_acking: "not acking" };
 
+/** @param {ProblemObject} one @param {ProblemObject | undefined} other */
+const isSameObject = (one, other) => one.type === other?.type && one.name === other.name && one.vhost === other.vhost;
+
 /** @param {Problem} problem @param {ProblemObject} object */
-const isAbout = ({ vhost, objects = [] }, object) =>
-  objects.some(({ type, name }) => type === object.type && name === object.name) && (object.vhost === undefined || object.vhost === vhost);
+const isAbout = ({ objects = [] }, object) => objects.some((one) => isSameObject(one, object));
 
 /** @param {Remedy} remedy */
 function remedyView(remedy) {
   return m("li", text(remedy.text),
     remedy.loss && m("strong.loss", ` This destroys ${text(remedy.loss)}.`),
-    remedy.node && m("span.muted", ` Run on the host of ${text(remedy.node)}:`),
+    remedy.node && remedy.commands.length > 0 && m("span.muted", ` Run on the host of ${text(remedy.node)}:`),
     remedy.commands.length > 0 && m("pre", remedy.commands.join("\n")));
 }
 
 /** @param {Problem} problem @param {ProblemObject} [shown] the object of the current page, which needs no link */
-function objectsView({ vhost, objects = [] }, shown) {
-  const others = objects.filter(({ type, name }) => type !== shown?.type || name !== shown.name);
-  return others.length > 0 && m("p.objects", others.map(({ type, name }) =>
+function objectsView({ objects = [] }, shown) {
+  const others = objects.filter((one) => !isSameObject(one, shown));
+  return others.length > 0 && m("p.objects", others.map(({ type, name, vhost = "" }) =>
     m("span", m("span.muted", `${text(type)} `), type === "queue" || type === "exchange" ? link(`${type}s`, vhost, name || "amq.default") : link(`${type}s`, name))));
 }
 

@@ -1,16 +1,17 @@
 // The list of queues, and one queue.
 import m from "mithril";
 import { address, withSettings } from "../lib/address.js";
-import { get, path, send } from "../lib/api.js";
+import { create, get, path } from "../lib/api.js";
 import { getWithSamples, messageCharts, Range } from "../lib/chart.js";
-import { bytes, count, duration, percent, rate, seconds } from "../lib/format.js";
+import { bytes, count, counted, duration, nameText, objectText, percent, rate, seconds } from "../lib/format.js";
 import { checkbox, deleteButton, form, required, select, vhostSelect } from "../lib/forms.js";
 import { KeyEditor, loadKnownKeys } from "../lib/keys.js";
-import { hasTag, inVhost, reasonOf, state, vhostsWith } from "../lib/state.js";
+import { hasTag, inVhost, mayChangeDefinitions, reasonOf, state, vhostsWith } from "../lib/state.js";
 import { LocalTable, RemoteTable } from "../lib/table.js";
 import { tabs } from "../lib/tabs.js";
-import { badge, facts, folded, link, name, pairs, section, tiles } from "../lib/widgets.js";
+import { badge, facts, folded, isReachable, link, name, pairs, section, tiles } from "../lib/widgets.js";
 import { connectionLink, consumerName, queueConsumersView } from "./clients.js";
+import { ArgumentsForm, pauseView } from "./controls.js";
 import { convertForm, membersView, mirrorActions, mirrorsOf, rolesOf } from "./members.js";
 import { MessageTools, publishForm } from "./messages.js";
 import { partitionsForm, partitionsView } from "./partitions.js";
@@ -40,6 +41,15 @@ function forecastOf({ time_to_full_s: toFull, time_to_empty_s: toEmpty }) {
   return toEmpty ? `empty in ${roughly(toEmpty)}` : null;
 }
 
+/**
+ * The rates of a queue whose node is down are unknown.
+ * @param {string} title @param {"publish" | "deliver_get" | "redeliver"} counter @returns {Column<Queue>}
+ */
+const rateColumn = (title, counter) => ({
+  title, sort: `message_stats.${counter}_details.rate`, numeric: true, optional: true,
+  cell: (queue) => (isReachable(queue) ? rate(queue.message_stats?.[`${counter}_details`]) : count(undefined)),
+});
+
 /** @param {Problems} problems @returns {Column<Queue>[]} */
 const listColumns = (problems) => [
   {
@@ -62,8 +72,9 @@ const listColumns = (problems) => [
   { title: "Consumer capacity", sort: "consumer_capacity", numeric: true, hidden: true, cell: (queue) => percent(queue.consumer_capacity) },
   { title: "Message bytes", sort: "message_bytes", numeric: true, hidden: true, cell: (queue) => bytes(queue.message_bytes) },
   { title: "Memory", sort: "memory", numeric: true, hidden: true, cell: (queue) => bytes(queue.memory) },
-  { title: "Incoming", sort: "message_stats.publish_details.rate", numeric: true, optional: true, cell: (queue) => rate(queue.message_stats?.publish_details) },
-  { title: "Deliver", sort: "message_stats.deliver_get_details.rate", numeric: true, optional: true, cell: (queue) => rate(queue.message_stats?.deliver_get_details) },
+  rateColumn("Incoming", "publish"),
+  rateColumn("Deliver", "deliver_get"),
+  rateColumn("Redeliver", "redeliver"),
 ];
 
 /** @type {Column<Unacked & {label: string}>[]} */
@@ -80,17 +91,18 @@ const UNACKED_COLUMNS = [
 function addForm(keys) {
   /** @param {Fields} fields */
   async function addQueue(fields) {
+    if (fields.name.startsWith("amq.")) throw new Error("Names that begin with 'amq.' are reserved for the broker's own queues.");
     const given = keys.confirmed();
     if (!given) return;
     if (fields.type !== "default") {
       given["x-queue-type"] ??= fields.type;
       if (given["x-queue-type"] !== fields.type) throw new Error("The selected type does not match the x-queue-type argument.");
     }
-    await send("PUT", path("queues", fields.vhost, fields.name), { durable: "durable" in fields, auto_delete: "auto_delete" in fields, arguments: given });
+    await create(path("queues", fields.vhost, fields.name), { durable: "durable" in fields, auto_delete: "auto_delete" in fields, arguments: given });
     return "Queue added.";
   }
   const vhosts = vhostsWith("configure");
-  return vhosts.length > 0 && folded("Add a new queue", form({ "Add queue": addQueue },
+  return vhosts.length > 0 && mayChangeDefinitions() && folded("Add a new queue", form({ "Add queue": addQueue },
     vhostSelect(vhosts), required("Name", "name"),
     select("Type", "type", ["default", "classic", "quorum", "stream"], (type) => (keys.types = type === "default" ? [] : [type])),
     checkbox("Durable", "durable", true), checkbox("Auto delete", "auto_delete"), keys.view()));
@@ -106,10 +118,9 @@ export function queuesPage() {
   return {
     title: "Queues",
     async load() {
-      await Promise.all([queues.load(inVhost("queues")), loadKnownKeys(), problems.load()]);
-      await selection.load(queues.result.items);
+      await Promise.all([queues.load(inVhost("queues"), (page, query) => selection.arrange(page, query)), loadKnownKeys(), problems.load()]);
     },
-    view: () => [addForm(keys), m(".card", queues.view(selection.view()))],
+    view: () => [addForm(keys), m(".card", queues.view(), selection.view())],
   };
 }
 
@@ -159,11 +170,26 @@ const replicasView = (queue, nodes) => section("Replicas", facts(placeFacts(queu
 /** @param {Queue} queue */
 const settingsView = (queue) => section("Settings", facts({ Arguments: pairs(queue.arguments), "Policy definition": pairs(queue.effective_policy_definition) }));
 
+/** @param {Queue} queue */
+function purgeButton({ vhost, name: queueName }) {
+  const target = () => path("queues", vhost, queueName);
+  const question = async () => `Purge ${counted((await get(target())).messages_ready, "ready message")} from ${objectText("queue", vhost, queueName)}?`;
+  return m(".buttons", deleteButton("Purge messages", question, () => `${target()}/contents`));
+}
+
+/** @param {Queue} queue */
+function deleteQueueButton({ vhost, name: queueName }) {
+  const target = () => path("queues", vhost, queueName);
+  const question = async () => `Delete ${objectText("queue", vhost, queueName)}, and ${counted((await get(target())).messages, "message")} in it?`;
+  return m(".buttons", deleteButton("Delete queue", question, target, address("queues")));
+}
+
 /** @param {string} vhost @param {string} queueName @returns {Page} */
 export function queuePage(vhost, queueName) {
   const target = () => path("queues", vhost, queueName);
   const range = new Range(3600);
   const messages = new MessageTools(vhost, queueName);
+  const argumentsForm = new ArgumentsForm();
   const problems = new Problems({ type: "queue", vhost, name: queueName });
   const [consumerTable, unackedTable, bindingTable, memberTable] = ["consumers", "unacked", "bindings", "members"].map((id) => new LocalTable(id));
   /** @type {Queue} */ let queue;
@@ -173,12 +199,15 @@ export function queuePage(vhost, queueName) {
   /** @type {QueueMember[]} */ let members = [];
   /** @type {{name: string}[]} */ let nodes = [];
   return {
-    title: `Queue ${queueName}`,
+    title: `Queue ${nameText(queueName)}`,
     problems,
     async load() {
       // The job comes first: when it has ended, the counts must be final.
       await messages.load();
-      [queue, bindings] = await Promise.all([getWithSamples(target(), range), get(`${target()}/bindings`), problems.load(target())]);
+      [queue, bindings] = await Promise.all([getWithSamples(target(), range), get(`${target()}/bindings`), problems.load(target()), loadKnownKeys()]);
+      argumentsForm.follow(queue);
+      messages.isPartitioned = (queue.partitions ?? 1) > 1;
+      messages.follow(queue.messages_ready);
       // A stream does not count its unacked messages.
       unacked = queue.messages_unacknowledged || (queue.type === "stream" && queue.consumers) ? await get(`${target()}/unacked`).catch(reasonOf) : [];
       partitions = queue.partitions ? await get(`${target()}/partitions`) : [];
@@ -193,14 +222,13 @@ export function queuePage(vhost, queueName) {
         Summary: [range.view(), messageCharts(queue, queue.message_stats), detailsView(queue)],
         Consumers: [queueConsumersView(queue, consumerTable), unackedView(queue, unacked, unackedTable)],
         Messages: (messages.rights.read || messages.mayPublish) && [
-          messages.view(queue.type === "stream"),
+          messages.view(queue),
           messages.mayPublish && publishForm(vhost, "amq.default", queueName),
-          messages.rights.read && queue.type !== "stream" &&
-            m(".buttons", deleteButton("Purge messages", `Purge all ready messages from queue '${queueName}'?`, () => `${target()}/contents`)),
+          messages.rights.read && queue.type !== "stream" && !queue.exclusive && isReachable(queue) && purgeButton(queue),
         ],
         Bindings: [
-          section("Bindings", bindingTable.view(bindingColumns(vhost, () => messages.rights.write), bindings)),
-          messages.rights.write && bindForm(vhost, { type: "queue", destination: queueName }),
+          section("Bindings", bindingTable.view(bindingColumns(vhost, () => messages.rights.write && !queue.exclusive), bindings)),
+          messages.rights.write && !queue.exclusive && bindForm(vhost, { type: "queue", destination: queueName }),
         ],
         Partitions: partitions.length > 0 && partitionsView(queue, partitions),
         Replicas: [
@@ -209,10 +237,9 @@ export function queuePage(vhost, queueName) {
         ],
         Settings: [
           settingsView(queue),
-          messages.rights.configure && partitionsForm(queue),
+          messages.rights.configure && [argumentsForm.view(queue), pauseView(queue), partitionsForm(queue)],
           convertForm(queue),
-          messages.rights.configure &&
-            m(".buttons", deleteButton("Delete queue", `Delete queue '${queueName}' and all its messages?`, target, address("queues"))),
+          messages.rights.configure && !queue.exclusive && isReachable(queue) && deleteQueueButton(queue),
         ],
       }),
     ],

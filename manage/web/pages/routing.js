@@ -2,7 +2,7 @@
 import m from "mithril";
 import { address } from "../lib/address.js";
 import { path, send } from "../lib/api.js";
-import { shortened, text } from "../lib/format.js";
+import { objectText, quoted, shortened, text } from "../lib/format.js";
 import { area, deleteButton, form, input, jsonObject, required, select } from "../lib/forms.js";
 import { folded, link, name, pairs, scrolling } from "../lib/widgets.js";
 
@@ -20,7 +20,8 @@ export function bindingColumns(vhost, mayUnbind) {
     const { source, destination_type, destination, properties_key, matches, reason } = binding;
     if (properties_key === undefined) return m(matches ? "strong" : "span", text(reason || "matches"));
     const target = () => path("bindings", vhost, "e", source, destination_type[0], destination, properties_key);
-    return source && mayUnbind(binding) && deleteButton("Unbind", `Unbind '${destination}' from '${source}'?`, target);
+    const question = `Unbind ${destination_type} ${quoted(destination)} from ${objectText("exchange", vhost, source)}, for the routing key ${quoted(binding.routing_key)}?`;
+    return source && mayUnbind(binding) && deleteButton("Unbind", question, target);
   }
   return [
     { title: "From", cell: (binding) => link("exchanges", vhost, exchangeName(binding.source)) },

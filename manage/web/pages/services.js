@@ -2,7 +2,7 @@
 import m from "mithril";
 import { button } from "../lib/actions.js";
 import { getOr, path, send } from "../lib/api.js";
-import { count } from "../lib/format.js";
+import { count, nameText } from "../lib/format.js";
 import { inVhost, rightsOn } from "../lib/state.js";
 import { LocalTable, RemoteTable } from "../lib/table.js";
 import { badge, facts, link, name, pairs, section } from "../lib/widgets.js";
@@ -54,7 +54,7 @@ export function servicePage(vhost, group, service) {
     },
   ];
   return {
-    title: `Service ${service}`,
+    title: `Service ${nameText(service)}`,
     async load() {
       // A service ends with its last instance, and may return.
       instances = await getOr(target(), []);

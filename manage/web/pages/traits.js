@@ -22,6 +22,9 @@ function limitOf(queue, key) {
 export const hasLengthLimit = (queue) => ["max-length", "max-length-bytes"].some((key) => limitOf(queue, key) !== undefined);
 
 /** @param {Queue} queue */
+export const mayLoseWhilePaused = (queue) => hasLengthLimit(queue) || ["message-ttl", "expires"].some((key) => limitOf(queue, key) !== undefined);
+
+/** @param {Queue} queue */
 export const hasSingleConsumer = (queue) => queue.arguments?.["x-single-active-consumer"] === true;
 
 /**
@@ -51,6 +54,8 @@ function settingBadges(queue) {
     limit("max-length-bytes", (size) => `limit ${bytes(size)}`, "maximum total size of messages"),
     exchange !== undefined && trait("DLX", `Dead-lettered messages are republished to exchange '${text(exchange || "amq.default")}'`),
     Boolean(limitOf(queue, "max-priority")) && limit("max-priority", (highest) => `priorities 0–${highest}`, "higher-priority messages are delivered first"),
+    queue.delivery_limit !== undefined && trait(`delivery limit ${count(queue.delivery_limit)}`, "A message that is requeued more often is dead-lettered or dropped"),
+    queue.delivery_rate !== undefined && trait(`max ${text(queue.delivery_rate)}/s`, "x-delivery-rate: maximum deliveries per second, to all consumers together"),
     deduplicates(queue) && trait("deduplication", "Publishes with a known key are confirmed and dropped"),
     hasSingleConsumer(queue) && trait("single consumer", "Single active consumer: only one consumer at a time receives messages"),
     Boolean(queue.partitions) && trait(`${queue.partitions} ${queue.partitions === 1 ? "partition" : "partitions"}`, "Messages with the same key stay in order"),
@@ -71,6 +76,6 @@ export function copiesOf({ copies_wanted: replicated, copies_missing: missing = 
   const isAway = ["down", "unreachable", "degraded"].includes(state);
   const wanted = replicated ?? 1;
   const present = replicated === undefined && isAway ? 0 : wanted - missing;
-  const tone = present === 0 || isAway || state === "minority" ? "critical" : present < wanted ? "warning" : wanted > 1 ? "good" : "";
+  const tone = present === 0 || isAway || ["minority", "unavailable"].includes(state) ? "critical" : present < wanted ? "warning" : wanted > 1 ? "good" : "";
   return m("span.badge.whole", { class: tone }, `${present} of ${wanted}`, hasNoun && (wanted === 1 ? " replica" : " replicas"));
 }

@@ -1,19 +1,29 @@
 // The list of virtual hosts, and one with its traffic, permissions and limits.
 import m from "mithril";
 import { address, withSettings } from "../lib/address.js";
-import { get, getOr, path, send } from "../lib/api.js";
+import { create, get, getOr, path } from "../lib/api.js";
 import { getWithSamples, messageCharts, Range } from "../lib/chart.js";
-import { count, rate } from "../lib/format.js";
+import { count, counted, nameText, quoted, rate } from "../lib/format.js";
 import { deleteButton, form, input, required, select } from "../lib/forms.js";
+import { absentNodes } from "../lib/state.js";
 import { LocalTable, RemoteTable } from "../lib/table.js";
 import { badge, facts, folded, link, name, section, tiles } from "../lib/widgets.js";
 import { limitsView, PERMISSION_COLUMNS, rightsInputs, setPermission } from "./users.js";
 
 const LISTS = { queues: "Queues", exchanges: "Exchanges", connections: "Connections", policies: "Policies" };
 
+/** @param {string} vhostName */
+async function deletionQuestion(vhostName) {
+  /** @type {[Vhost, Paged<Queue>]} */
+  const [{ messages }, queues] = await Promise.all([get(path("vhosts", vhostName)), get(path("queues", vhostName), { page: 1, page_size: 1, columns: "name" })]);
+  // A node that is down has not counted its messages.
+  const least = absentNodes().length > 0 ? "at least " : "";
+  return `Delete virtual host ${quoted(vhostName)}, with ${counted(queues.total_count, "queue")} and ${least}${counted(messages, "message")}?`;
+}
+
 /** @param {string} label @param {Vhost} vhost @param {string} [next] the address to show then */
 const deleteVhostButton = (label, vhost, next) => !vhost.protected_from_deletion &&
-  deleteButton(label, `Delete virtual host '${vhost.name}' and all its queues and messages?`, () => path("vhosts", vhost.name), next);
+  deleteButton(label, () => deletionQuestion(vhost.name), () => path("vhosts", vhost.name), next);
 
 /** @returns {Page} */
 export function vhostsPage() {
@@ -26,7 +36,7 @@ export function vhostsPage() {
   ]);
   /** @param {Fields} fields */
   async function addVhost(fields) {
-    await send("PUT", path("vhosts", fields.name), { description: fields.description });
+    await create(path("vhosts", fields.name), { description: fields.description });
     return "Virtual host added.";
   }
   return {
@@ -61,7 +71,7 @@ export function vhostPage(vhostName) {
   /** @type {User[]} */ let users;
   /** @type {{value: Record<string, number>}[]} */ let limits;
   return {
-    title: `Virtual host ${vhostName}`,
+    title: `Virtual host ${nameText(vhostName)}`,
     async load() {
       [vhost, permissions, users, limits] = await Promise.all([
         getWithSamples(target(), range), get(target("permissions")), get("users", { columns: "name" }), getOr(path("vhost-limits", vhostName), []),

@@ -49,7 +49,8 @@ constexpr std::string_view kRetries = "a new node retries peer discovery until i
 
 constexpr SettingRow kClusterRows[] = {
     {"cluster_name", "string",
-     "name of the cluster; new nodes on the same host that share this name form a cluster (default: the node name)",
+     "name of the cluster; new nodes on the same host that share this name form a cluster (default: the name of "
+     "the oldest node)",
      [](V v, S s) {
        s.cluster.name_given = !v.text.empty();
        return parse_text(v, s.session.cluster_name);

@@ -39,6 +39,7 @@ SHOVEL = '{"src-uri":"amqp://","src-exchange":"amq.match","dest-uri":"amqp://"}'
 OWN_VALUES = {
     "set_parameter": {"value": SHOVEL},
     "get_messages": {"count": "1000"},
+    "update_queue": {"changes": '{"x-max-length":1000000000}'},
     "list_queues": {"name": "full"},
     "list_exchanges": {"name": "x"},
     "list_vhosts": {"name": VHOST},

@@ -75,6 +75,7 @@ std::string describe(const Change& change) {
     std::string operator()(const NodeEnded& c) { return "en" + std::to_string(c.node.value); }
     std::string operator()(const NodeRemoved& c) { return "-n" + c.node.name; }
     std::string operator()(const NodeLeaving& c) { return "~n" + std::to_string(c.node.value); }
+    std::string operator()(const QueueUpdated& c) { return "~q" + std::to_string(c.queue.value); }
     std::string operator()(const PartitionsChanged& c) { return "~p" + std::to_string(c.queue.value); }
     std::string operator()(const NodeDraining& c) { return "~n" + std::to_string(c.node.value); }
     std::string operator()(const NodeHealthChanged& c) { return "~nh" + std::to_string(c.node.value); }

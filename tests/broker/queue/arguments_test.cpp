@@ -130,7 +130,7 @@ TEST_CASE("8.3/146 unknown arguments pass") {
 }
 
 TEST_CASE("8.3/157 arguments of other queue types are rejected with their name") {
-  for (const char* name : {"x-delivery-limit", "x-max-age", "x-quorum-initial-group-size"}) {
+  for (const char* name : {"x-max-age", "x-quorum-initial-group-size"}) {
     CHECK(check(table({{name, std::int32_t{1}}})) ==
           "invalid arg '" + std::string(name) + "' for queue 'argq' in vhost '/' of queue type rabbit_classic_queue");
   }
@@ -354,7 +354,7 @@ TEST_CASE("a quorum queue has the stricter delivery limit, and the overflow of i
   for (const auto& [argument, limit] : {std::pair(-1, 3), {2, 2}, {5, 3}}) {
     QueueDefinition definition = queue(table({{"x-delivery-limit", argument}, {"x-overflow", "drop-head"}}));
     definition.type = QueueType::quorum;
-    CHECK(settings_of(definition, &policy).quorum->delivery_limit == limit);
+    CHECK(settings_of(definition, &policy).delivery_limit == limit);
     CHECK(settings_of(definition, &policy).overflow == Overflow::reject_publish);
   }
 }

@@ -233,12 +233,16 @@ TEST_CASE("deaths from before a client's publish make no cycle, but their counts
   MessageRef again = with_headers(headers(*first));
   SUBCASE("published by a client") {}
   SUBCASE("moved by an operator") { again = without_recent_deaths(first); }
-  SUBCASE("redriven") { again = make_redriven(*first)->message; }
+  std::string counts = "short/expired*2 long/expired*2";
+  SUBCASE("redriven, which also resets the counts") {
+    again = make_redriven(first)->message;
+    counts = "short/expired*1 long/expired*1";
+  }
   const MessageRef retried = expire(again, "long");
   CHECK_FALSE(cycle_queues(*retried).contains("short"));
   CHECK(cycle_queues(*retried).contains("long"));
   CHECK_FALSE(cycle_queues(*expire(retried, "long")).contains("short"));
-  CHECK(history(*expire(retried, "short")) == "short/expired*2 long/expired*2");
+  CHECK(history(*expire(retried, "short")) == counts);
 
   ByteBuffer stored;
   append_message(stored, *retried);

@@ -110,7 +110,7 @@ def test_ttl_and_priority_may_be_zero(broker):
 def test_arguments_of_other_queue_types_are_refused(broker):
     """An argument of another queue type fails with 406 on a classic queue."""
     channel = broker.channel()
-    for argument, value in (("x-delivery-limit", 5), ("x-max-age", "5D"), ("x-quorum-initial-group-size", 3)):
+    for argument, value in (("x-max-age", "5D"), ("x-quorum-initial-group-size", 3)):
         name = unique("q")
         text = f"invalid arg '{argument}' for queue '{name}' in vhost '/' of queue type rabbit_classic_queue"
         channel.expect_refusal("queue.declare", 406, text, queue=name, arguments={argument: value})

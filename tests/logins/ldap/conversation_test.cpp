@@ -93,6 +93,15 @@ TEST_CASE_FIXTURE(ScriptedDirectory,
   CHECK(log_in("bob", std::nullopt).status == Status::refused);
 }
 
+TEST_CASE_FIXTURE(ScriptedDirectory, "an error in a tag query withholds only that tag") {
+  rules.tag_queries =
+      server::read_tag_queries(R"([{administrator, {'not', {exists, "cn=broken"}}}, {management, {constant, true}}])")
+          .value();
+  const BackendReply reply = log_in("ann");
+  CHECK(reply.status == Status::granted);
+  CHECK(reply.identity.tags == Texts{"management"});
+}
+
 TEST_CASE_FIXTURE(ScriptedDirectory, "queries that only compare names need no directory") {
   CHECK(ask(R"({match, "${name}", {string, "^${username}-"}})") == Status::granted);
   CHECK(ask(R"({match, "axb-1", "^${username}-"})") == Status::refused);

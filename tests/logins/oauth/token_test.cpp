@@ -118,6 +118,14 @@ TEST_CASE_FIXTURE(Claims, "a token needs the audience and an accepted issuer, an
   CHECK_FALSE(read(R"("sub":"a")").ok());
 }
 
+TEST_CASE_FIXTURE(Claims, "both versions of the tokens of an Entra ID tenant are accepted, but not another tenant's") {
+  issuers = {"https://login.microsoftonline.com/ours/v2.0"};
+  CHECK(read(R"("iss":"https://sts.windows.net/ours/")").ok());
+  CHECK_FALSE(read(R"("iss":"https://sts.windows.net/theirs/")").ok());
+  issuers = {"https://sts.windows.net/ours/"};
+  CHECK(read(R"("iss":"https://login.microsoftonline.com/ours/v2.0")").ok());
+}
+
 TEST_CASE_FIXTURE(Claims, "the name is the first claim that has one") {
   rules.name_claims = {"email"};
   CHECK(read(R"("email":"e","sub":"s")")->name == "e");
@@ -159,6 +167,22 @@ TEST_CASE("the challenge of a sign-on is that of RFC 7636, appendix B, and the c
   CHECK(url.starts_with("https://p/auth?tenant=1&response_type=code&"));
   CHECK(url.find("code_challenge=E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM&") != std::string::npos);
   CHECK(url.find("canary") == std::string::npos);
+}
+
+TEST_CASE("a sign-on names the resource, except to the v2 endpoint of Entra ID") {
+  const auto names_resource = [](const char* endpoint) {
+    return authorization_url({.authorization_url = endpoint}, {.id = "console", .resource = "mq"}, {"s", "v"},
+                             "http://b")
+               .find("&resource=mq") != std::string::npos;
+  };
+  CHECK(names_resource("https://login.microsoftonline.com/ours/oauth2/authorize"));
+  CHECK_FALSE(names_resource("https://login.microsoftonline.com/ours/oauth2/v2.0/authorize"));
+}
+
+TEST_CASE("only a client without a secret redeems its code with the origin of the page") {
+  const JsonMap request{{"redirect_uri", "https://mq.example.org:15671/back"}};
+  CHECK(token_origin({.id = "console"}, request) == "https://mq.example.org:15671");
+  CHECK(token_origin({.id = "console", .secret = "canary"}, request).empty());
 }
 
 }  // namespace warren::logins::token_test

@@ -23,7 +23,10 @@ TEST_CASE("a column from the catalog has the same cell without the owner, and on
     const JsonValue cell = column.value({fixture.catalog, fixture.queue("q"), &stats});
     if (column.source == CellSource::catalog)
       CHECK(to_json(cell) == to_json(column.value({fixture.catalog, fixture.queue("q"), nullptr})));
-    if (!column.metric.name.empty()) CHECK(cell.is_number());
+    // The other cells need the queue itself, which this listing lacks.
+    const bool needs_only_stats =
+        column.source != CellSource::breakdown && column.metric.labels == MetricLabels::object;
+    if (!column.metric.name.empty() && needs_only_stats) CHECK(cell.is_number());
   }
 }
 

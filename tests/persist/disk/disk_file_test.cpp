@@ -48,6 +48,22 @@ TEST_CASE("start_writeback changes no bytes and reports no errors") {
   DiskFile("closed", FileDescriptor()).start_writeback(0, 10);
 }
 
+TEST_CASE("write_pieces joins more pieces than one system call accepts") {
+  const TemporaryFolder folder;
+  const std::string path = folder.path() + "/file";
+  DiskFile file(path, FileDescriptor(::open(path.c_str(), O_RDWR | O_CREAT, 0600)));
+  const std::string_view kinds[] = {"a", "", "bcd"};
+  std::vector<std::string_view> pieces;
+  std::string expected(7, '\0');
+  for (int i = 0; i < 2500; ++i) expected += pieces.emplace_back(kinds[i % 3]);
+  REQUIRE(file.write_pieces(7, pieces).ok());
+  std::string back(file.size(), ' ');
+  CHECK(*file.read(0, back.data(), back.size()) == expected.size());
+  CHECK(back == expected);
+  DiskFile full("/dev/full", FileDescriptor(::open("/dev/full", O_RDWR)));
+  CHECK(full.write_pieces(0, pieces).error().kind == IoErrorKind::no_space);
+}
+
 TEST_CASE("a descriptor is closed once") {
   int number = -1;
   {

@@ -1,6 +1,7 @@
 #include "persist/store/body_file.hpp"
 
 #include <doctest/doctest.h>
+#include <deque>
 
 #include "tests/persist/memory_folder.hpp"
 #include "tests/persist/store/store_content.hpp"
@@ -11,16 +12,20 @@ using namespace warren::persist;
 
 namespace {
 
-BodyFile open(Folder& folder) {
+struct TestBodyFile : BodyFile {
+  std::deque<SplicedBytes> values = {};
+};
+
+TestBodyFile open(Folder& folder) {
   auto opened = BodyFile::open(folder);
   REQUIRE(opened.ok());
-  return std::move(*opened);
+  return {std::move(*opened)};
 }
 
-// The value comes in three pieces.
-BodyLocation add(BodyFile& bodies, std::string_view value) {
+// The value comes in three pieces, which outlive the next flush.
+BodyLocation add(TestBodyFile& bodies, std::string_view value) {
   const std::size_t third = value.size() / 3;
-  SplicedBytes pieces;
+  SplicedBytes& pieces = bodies.values.emplace_back();
   pieces.buffer().append(value.substr(0, third));
   if (third != 0) pieces.splice(intern_bytes(value.substr(third, third)));
   pieces.buffer().append(value.substr(2 * third));
@@ -38,7 +43,7 @@ std::string read(const BodyFile& bodies, const BodyLocation& at) {
 
 TEST_CASE("values of any size can be read after a flush, and small ones share a page") {
   MemoryFolder folder;
-  BodyFile bodies = open(folder);
+  TestBodyFile bodies = open(folder);
   std::vector<std::pair<BodyLocation, std::string>> added;
   for (const std::size_t bytes : {0, 1, 2'000, 2'048, 2'049, 4'096, 4'097, 100, 3'000'000, 800'001, 7'000'003, 1'900}) {
     const std::string value = random_bytes(bytes, bytes);
@@ -54,7 +59,7 @@ TEST_CASE("the space of released values is used again, also after the file is op
   MemoryFolder folder;
   BodyLocation kept;
   {
-    BodyFile bodies = open(folder);
+    TestBodyFile bodies = open(folder);
     const BodyLocation large = add(bodies, random_bytes(50'000, 1));
     const BodyLocation small = add(bodies, "small");
     kept = add(bodies, "kept");
@@ -64,7 +69,7 @@ TEST_CASE("the space of released values is used again, also after the file is op
     bodies.release(small);
     CHECK(bodies.reusable_bytes() == 13 * 4096);
   }
-  BodyFile bodies = open(folder);
+  TestBodyFile bodies = open(folder);
   CHECK_FALSE(bodies.restore({kept}));
   CHECK(bodies.reusable_bytes() == 13 * 4096);
   const std::size_t before = folder.bytes("bodies").size();
@@ -77,7 +82,7 @@ TEST_CASE("the space of released values is used again, also after the file is op
 
 TEST_CASE("overlapping values are reported") {
   MemoryFolder folder;
-  BodyFile bodies = open(folder);
+  TestBodyFile bodies = open(folder);
   const BodyLocation first{0, 10'000, 0};
   const BodyLocation second{8'192, 5'000, 0};
   const auto overlap = bodies.restore({second, first});
@@ -89,7 +94,7 @@ TEST_CASE("overlapping values are reported") {
 
 TEST_CASE("a corrupt value is not returned, and can be set aside") {
   MemoryFolder folder;
-  BodyFile bodies = open(folder);
+  TestBodyFile bodies = open(folder);
   const BodyLocation value = add(bodies, random_bytes(5'000, 1));
   REQUIRE(bodies.flush().ok());
   folder.bytes("bodies")[700] ^= 1;
@@ -103,7 +108,7 @@ TEST_CASE("a corrupt value is not returned, and can be set aside") {
 
 TEST_CASE("a failed write is reported by the flush, and the next flush can succeed") {
   MemoryFolder folder;
-  BodyFile bodies = open(folder);
+  TestBodyFile bodies = open(folder);
   folder.fail_from = folder.operations + 2;
   const BodyLocation lost = add(bodies, random_bytes(5'000, 1));
   CHECK_FALSE(bodies.flush().ok());

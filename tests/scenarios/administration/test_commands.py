@@ -60,7 +60,7 @@ def test_no_path_sets_an_unknown_default_type(cluster):
         api.post("definitions", {"vhosts": [{"name": "v", **fields}]}, 400)
     assert [vhost["name"] for vhost in api.get("vhosts")] == ["/"]
     queues = [
-        {"name": "a", "vhost": "v", "arguments": {"x-delivery-limit": 1}},
+        {"name": "a", "vhost": "v", "arguments": {"x-quorum-initial-group-size": 1}},
         {"name": "b", "vhost": "v", "durable": False},
     ]
     api.post("definitions", {"vhosts": [{"name": "v", "default_queue_type": "quorum"}], "queues": queues}, 204)

@@ -5,6 +5,7 @@ import re
 
 import pytest
 
+from tests.support.api import metric, single
 from tests.support.doctor import find
 from tests.support.tenant.products import MB, PATIENCE_S, call, confirming, count_of, publish
 from tests.support.waiting import wait_for
@@ -223,6 +224,22 @@ def test_a_length_limit_keeps_all_its_dead_letters_in_order(cluster):
     node.ctl("clear_policy", "full")
     channel.consume("dead")
     channel.expect_bodies(*bodies)
+
+
+def test_waiting_dead_letters_are_shown_over_http_and_as_a_metric(cluster):
+    api = single(cluster)
+    api.node.declare(queue="dead", durable=True, arguments={"x-max-length": 0, "x-overflow": "reject-publish"})
+    arguments = {"x-message-ttl": 0, "x-dead-letter-exchange": "", "x-dead-letter-routing-key": "dead"}
+    api.node.declare(queue="source", durable=True, arguments=arguments)
+    for _ in range(3):
+        api.publish("source", delivery_mode=2)
+
+    def shown():
+        return api.get("queues/%2F/source")["messages_dlx"], metric(api.node, "rabbitmq_queue_dead_letters")
+
+    wait_for(lambda: shown() == (3, 3), what="the dead letters are counted")
+    api.node.ctl("update_queue", "dead", '{"x-max-length": null}')
+    wait_for(lambda: shown() == (0, 0), what="the dead letters have left")
 
 
 def test_a_paused_target_delays_no_transient_letters_for_another(cluster):

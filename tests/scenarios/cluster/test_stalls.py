@@ -53,6 +53,18 @@ def test_a_slow_write_is_reported_as_a_file_operation(cluster, disks):
     wait_for(lambda: longest_stall_ms(a, "in a file operation") >= 1000, what="the write is logged")
 
 
+def test_another_thread_syncs_messages_without_confirms(cluster, disks):
+    """Even on a single node, whose shard may run the fsync that a client waits for."""
+    (a,) = cluster.form("disc", options=("--shards", "1"))
+    a.declare(queue="m", durable=True)
+    channel = a.channel()
+    for body in numbered(5):
+        disks.start_audit()
+        channel.publish("m", body, delivery_mode=2)
+        wait_for(lambda: disks.audited(), what="the WAL is fsynced")
+        assert ("shard-0", "fdatasync") not in disks.audited()
+
+
 def test_no_shard_of_a_cluster_syncs_allocates_or_removes_a_file(cluster, disks):
     """Other threads do that, for single confirms, for new and old segments of the WAL, and when a node leaves."""
     a, b = cluster.form("disc", "disc", options=("--shards", "1"))

@@ -3,9 +3,10 @@
 import json
 import urllib.request
 
+from tests.support.api import metric
 from tests.support.backlogs import dead_letters, depth
 from tests.support.clients import confirming
-from tests.support.doctor import find, healthy, repair
+from tests.support.doctor import find, follow, healthy, repair
 from tests.support.mirrored import await_mirrors, drained, fill, numbered
 from tests.support.operated import operated
 from tests.support.waiting import wait_for
@@ -74,6 +75,19 @@ def test_unsynced_promotion_is_reported(cluster):
     a.kill()
     await_removed(b, "unsynced_promotion", 3)
     assert "at least 3 messages" in find(b, "unsynced_promotion")[0]["text"]
+
+
+def test_mirror_that_is_not_in_sync_takes_over_on_request(cluster):
+    """A metric counts the mirror. After the owner's crash, doctor prints the command that lets it take over."""
+    a, b, _ = operated(cluster)
+    a.declare(queue="q", durable=True)
+    fill(a, [b"x"], "q")
+    set_policy(a, {"ha-mode": "nodes", "ha-params": [a.name, b.name]})
+    wait_for(lambda: metric(a, "rabbitmq_queue_mirrors_unsynchronised") == 1)
+    a.kill()
+    follow(b, "mirror_not_promoted", remedy=1, loses=True)
+    fill(b, [b"new"], "q")
+    assert drained(b, "q") == [b"new"]
 
 
 def test_requested_removals_count_with_their_reasons(cluster):
@@ -218,7 +232,7 @@ def test_full_queue_is_purged(cluster):
     a.declare(queue="q", durable=True)
     set_policy(a, {"max-length": 2, "overflow": "reject-publish"})
     fill(a, numbered(2), "q")
-    repair(a, "queue_full", 1, loses=True)
+    repair(a, "queue_full", 2, loses=True)
     fill(a, [b"x"], "q")
 
 

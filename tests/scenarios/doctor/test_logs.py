@@ -1,12 +1,16 @@
 """Problems that the log and the counters show, and their repair by the advice of doctor."""
 
+import contextlib
+import json
 import signal
 import socket
 import threading
+import time
 
+from tests.support.amqp.expectations import Timeout
 from tests.support.certificates import Authority, certified
 from tests.support.clients import confirming
-from tests.support.doctor import find, healthy, repair
+from tests.support.doctor import find, healthy, problems, repair
 from tests.support.mirrored import drained, fill
 from tests.support.ports import free_port
 from tests.support.waiting import wait_for
@@ -127,18 +131,34 @@ def test_overflowing_queue_is_named(cluster):
 
 
 def test_requeue_loop_is_reported(cluster):
-    """The loop ends when the consumer rejects the message."""
-    (a,) = healthy(cluster)
+    """The finding names the message and its consumer on another node, and its remedy parks the message."""
+    a, b = healthy(cluster, "disc", "disc")
     a.declare(queue="q", durable=True)
-    fill(a, [b"poison"], "q")
-    channel, is_corrected = a.channel(), threading.Event()
-    channel.consume("q")
+    confirming(a.channel()).publish_confirmed("q", b"poison", message_id="order-4711")
+    channel = b.channel()
+    channel.consume("q", consumer_tag="worker-1")
 
     def consume():
-        requeue = True
-        while requeue:
-            requeue = not is_corrected.wait(0.05)
-            channel.send("basic.reject", delivery_tag=channel.expect("basic.deliver").delivery_tag, requeue=requeue)
+        with contextlib.suppress(Timeout, OSError):
+            while True:
+                channel.send("basic.reject", delivery_tag=channel.expect("basic.deliver").delivery_tag, requeue=True)
+                time.sleep(0.02)
 
     threading.Thread(target=consume, daemon=True).start()
-    repair(a, "requeue_loop", by_hand=is_corrected.set)
+    (problem,) = wait_for(lambda: find(a, "requeue_loop"), what="doctor reports the loop")
+    assert "message 'order-4711'" in problem["text"] and "Consumer 'worker-1'" in problem["text"]
+    repair(a, "requeue_loop")
+    wait_for(lambda: drained(a, "q.parked") == [b"poison"], what="the message is parked")
+
+
+def test_a_long_pause_is_reported(cluster):
+    """An import brings the time of the pause."""
+    (a,) = healthy(cluster)
+    queue = {"vhost": "/", "name": "q", "paused_since": int(time.time()) - 3 * 3600}
+    (cluster.folder / "paused.json").write_text(json.dumps({"queues": [queue]}))
+    a.ctl("import_definitions", cluster.folder / "paused.json")
+    fill(a, [b"x"] * 1000, "q")
+    assert [problem["text"] for problem in problems(a) if "'q'" in problem["text"]] == [
+        "Queue 'q' in vhost '/' has been paused for 3 h."
+    ]
+    repair(a, "queue_paused")

@@ -7,7 +7,7 @@ from tests.support.amqp.expectations import Failure
 from tests.support.certificates import Authority
 from tests.support.cluster import SHORT_WAIT
 from tests.support.doctor import KEPT, find, follow, healthy, problems, repair, with_messages
-from tests.support.mirrored import drained, fill
+from tests.support.mirrored import await_members, drained, fill
 from tests.support.network import PAUSE, cut, three_nodes
 from tests.support.ports import free_port
 from tests.support.waiting import wait_for
@@ -22,6 +22,13 @@ def test_stopped_nodes_are_down_from_the_start(cluster):
     b.stop()
     a.restart()
     assert [problem["rule"] for problem in problems(a) if problem["severity"] == "critical"] == ["node_down"] * 2
+
+
+def test_restart_logs_no_warning_about_disc_nodes(cluster):
+    """A restarted node does not announce the return of disc nodes that have been running all the time."""
+    _, _, c = healthy(cluster, "disc", "disc", "ram")
+    c.restart()
+    assert "cluster contains disc nodes again" not in c.log()
 
 
 def test_the_last_node_to_stop_has_lost_its_data(cluster):
@@ -81,6 +88,19 @@ def test_lost_node_with_queues_is_removed_with_a_warning(cluster):
     c.kill()
     cluster.await_running(a, b)
     repair(a, "node_down", 1, loses=True)
+
+
+def test_lost_node_of_a_pair_is_removed_without_a_warning(cluster):
+    """The survivor has all messages of a quorum queue that the lost node led, so no loss is announced."""
+    a, b = healthy(cluster, "disc", "disc")
+    b.declare(queue="led", durable=True, arguments={"x-queue-type": "quorum"})
+    await_members(a, "ab", "led")
+    fill(b, [b"x"], "led")
+    b.kill()
+    wait_for(lambda: find(a, "node_down"))
+    follow(a, "node_down", 1)
+    assert drained(a, "led") == [b"x"]
+    assert f"node {b.name} remains the owner" not in a.log()
 
 
 def test_queue_of_a_node_without_data_is_deleted(cluster):
@@ -315,4 +335,6 @@ def test_a_dead_node_is_one_problem(cluster):
     b.kill()
     stopped = f"12 queues can neither confirm nor deliver without {b.name}, {c.name}."
     wait_for(lambda: stopped in texts(), 30, "one problem for all queues")
-    assert len(find(a, "queue_without_majority")) == 1
+    # The mirrored queue has gone on without the first node, so it waits only for the second.
+    (mirrored,) = (problem["text"] for problem in find(a, "queue_without_majority") if problem["text"] != stopped)
+    assert "'kept'" in mirrored and mirrored.endswith(f"without {b.name}.")

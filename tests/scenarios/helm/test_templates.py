@@ -93,6 +93,16 @@ def test_pods_restart_for_new_settings_but_not_for_more_replicas():
     assert pod_of(render(replicas=5)) == pod_of(render())
     assert pod_of(render(extraSettings="heartbeat = 30")) != pod_of(render())
     assert pod_of(render(defaultQueueType="classic")) != pod_of(render())
+    assert pod_of(render(advancedConfig="[{rabbit, []}].")) != pod_of(render(advancedConfig="[]."))
+
+
+def test_extra_entries_reach_the_pod():
+    variable, mount = {"name": "TZ", "value": "UTC"}, {"name": "extra", "mountPath": "/extra"}
+    volume = {"name": "extra", "emptyDir": {}}
+    spec = pod_of(render(extraEnv=[variable], extraVolumes=[volume], extraVolumeMounts=[mount]))["spec"]
+    assert variable in spec["containers"][0]["env"]
+    assert mount in spec["containers"][0]["volumeMounts"]
+    assert volume in spec["volumes"]
 
 
 def test_values_for_storage_and_scheduling_reach_the_pod():

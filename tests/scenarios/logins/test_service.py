@@ -135,6 +135,20 @@ def test_tls_to_the_service_checks_its_host(cluster):
     assert doctor.find(node, "auth_backend_down"), "a login does not show that permissions can be checked"
 
 
+def test_the_systems_authorities_include_the_bundle_file(cluster):
+    authority = Authority(cluster)
+    service = Service(cluster, authority)
+    cluster.environment["SSL_CERT_FILE"] = str(authority.certificate)
+    assert is_accepted(single(cluster, CHAIN + service.settings).node, "ann", PASSWORD)
+
+
+def test_an_interim_response_is_not_the_answer(cluster, service):
+    response = b"HTTP/1.1 103 Early Hints\r\n\r\nHTTP/1.1 200 OK\r\ncontent-length: 5\r\n\r\nallow"
+    with scripted_server(response) as port:
+        node = single(cluster, f"{CHAIN}{service.settings}auth_http.user_path = http://localhost:{port}/\n").node
+        assert is_accepted(node, "ann", PASSWORD)
+
+
 def test_a_silent_service_delays_no_client_and_locks_no_local_user_out(cluster, service):
     node = single(cluster, f"{CHAIN}{service.settings}auth_http.request_timeout = 4000\n").node
     channel = node.channel()

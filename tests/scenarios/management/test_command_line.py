@@ -189,7 +189,22 @@ def test_connections_are_closed_by_pid(cluster):
     node.ctl("close_connection", "", "bye", exit_code=69)
     node.ctl("close_connection", row["pid"], "bye")
     closed.expect_connection_error(320, "bye")
+    closed.close_socket()
+    wait_for(lambda: len(node.rows("list_connections", "pid")) == 1)
+    node.ctl("close_connection", row["pid"], "it has gone")
     kept.channel()
+
+
+def test_log_has_the_lines_that_tools_wait_for(cluster):
+    """The log announces the listener and the end of the start in RabbitMQ's words."""
+    node = single(cluster).node
+    for words in ("started TCP listener on", " completed with ", "Server startup complete", "Time to start RabbitMQ"):
+        wait_for(lambda words=words: words in node.log(), what=words)
+
+
+def test_status_lists_the_plugins(cluster):
+    """status lists the built-in plugins, which include that for deduplication."""
+    assert "rabbitmq_message_deduplication" in single(cluster).node.rows("status")["active_plugins"]
 
 
 def test_mirrored_queues_count_as_deprecated(cluster):

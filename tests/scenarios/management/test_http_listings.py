@@ -2,7 +2,9 @@
 
 import pytest
 
-from tests.support.api import names, single
+from tests.support.api import Api, names, quote, single
+from tests.support.clients import confirming
+from tests.support.operated import operated
 from tests.support.waiting import wait_for
 
 
@@ -25,6 +27,39 @@ def test_page_has_items_and_counts(cluster):
     page = with_queues(single(cluster)).get("queues?page=2&page_size=2")
     assert names(page.pop("items")) == ["c", "q1"]
     assert page == {"filtered_count": 5, "item_count": 2, "page": 2, "page_count": 3, "page_size": 2, "total_count": 5}
+
+
+def test_pages_add_up_to_the_whole_list(cluster):
+    """Pages of exchanges, vhosts, connections and channels contain what the whole list shows the same user."""
+    nodes = operated(cluster, ("rabbit", "b"))
+    admin = Api(nodes[0])
+    for vhost in ("b", "a", "hidden"):
+        admin.put(f"vhosts/{vhost}")
+        for name in ("x2", "y", "X1"):
+            admin.put(f"exchanges/{vhost}/{name}", {"type": "topic" if name == "y" else "fanout"})
+    admin.user("limited", "management")
+    for vhost in ("a", "b"):
+        admin.put(f"permissions/{vhost}/limited", {"configure": "", "write": "", "read": ""})
+    connections = [node.connect() for node in nodes for _ in range(3)]
+    channels = [one.channel(number + 1) for count, one in enumerate(connections) for number in range(count)]
+    confirming(channels[0]).publish_confirmed("nowhere", b"x")
+    orders = ("", "&sort=name", "&sort=name&sort_reverse=true", "&sort=vhost&sort_reverse=true", "&sort=type", "&sort=number")
+
+    def keys(objects):
+        return [(one.get("vhost"), one["name"], sorted(one)) for one in objects]
+
+    for api in (admin, Api(nodes[0], "limited:limited")):
+        for subject in ("exchanges", "exchanges/a", "vhosts", "connections", "channels"):
+            for order in orders:
+                whole = api.get(f"{subject}?{order}")
+                first = api.get(f"{subject}?page=1&page_size=4{order}")
+                assert first["total_count"] == first["filtered_count"] == len(whole)
+                pages = [api.get(f"{subject}?page={n + 1}&page_size=4{order}") for n in range(first["page_count"])]
+                assert keys(one for page in pages for one in page["items"]) == keys(whole), (subject, order)
+    filtered = admin.get("exchanges/a?page=1&name=x&columns=name")
+    assert filtered["items"] == [{"name": "X1"}, {"name": "x2"}]
+    name = admin.get("connections?sort=channels")[-1]["name"]
+    assert len(admin.get(f"connections/{quote(name)}/channels")) == 5
 
 
 @pytest.mark.checklist("management", 33)

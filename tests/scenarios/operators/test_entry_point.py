@@ -16,6 +16,7 @@ USER = pwd.getpwnam("daemon")
 PRIVATE = "only for root"
 # Reports what the node would see. The secret file may be missing or unreadable.
 STUB = '#!/bin/sh\necho "uid $(id -u)"\ncat "$WARREN_SECRET_FILE"\nenv\n'
+WITHOUT_NODE = '#!/bin/sh\n[ "$2" != ping ]\n'
 # The scripts use fixed paths in these directories.
 ISOLATE = 'mount --bind "$TOP/log" /var/log && mount --bind "$TOP/backups" /var/backups'
 
@@ -115,6 +116,8 @@ def test_hard_link_is_neither_read_nor_taken_over(image):
     ],
 )
 def test_nothing_is_written_through_a_planted_link(image, link, command, target):
+    if "-detached" in command:
+        (image.top / "bin/warrenctl").write_text(WITHOUT_NODE)
     image.plant(link, image.outside / target)
     image.check_contained(command)
 
@@ -156,6 +159,12 @@ def test_cookie_in_a_kubernetes_secret_is_read_at_every_start(image):
     image.cookie.symlink_to(secret / "cookie")
     for _ in range(2):
         assert PRIVATE in image.run()
+
+
+def test_second_detached_start_fails(image):
+    assert image.run("{ rabbitmq-server -detached; echo code $?; }").endswith("is already running\ncode 1\n")
+    (image.top / "bin/warrenctl").write_text(WITHOUT_NODE)
+    assert image.run("{ rabbitmq-server -detached; echo code $?; }").endswith("code 0\n")
 
 
 def test_words_that_rabbitmq_ignores_do_not_reach_the_node(image):

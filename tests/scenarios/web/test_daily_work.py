@@ -61,6 +61,27 @@ def test_an_operator_moves_queues_and_drains_a_node(cluster):
     browser.check_console()
 
 
+def test_an_operator_pauses_a_queue_and_changes_its_arguments(cluster):
+    """The form asks before a loss, and leaves alone what someone else has changed meanwhile."""
+    api = single(cluster)
+    api.node.declare(queue="q", arguments={"x-max-length": 5, "x-message-ttl": 600_000})
+    for _ in range(3):
+        api.publish("q")
+    browser = Browser(api.node).log_in()
+    browser.open("Queues", "q", "Settings")
+    browser.click("Pause queue", confirm=True)
+    browser.see("paused", "Resume queue")
+    browser.fill("Update queue", arguments='{"x-max-length": 1, "x-delivery-rate": 0.5}')
+    api.post("queues/%2F/q/update", {"changes": {"x-delivery-limit": 7}})
+    browser.click("Update queue", confirm=True)
+    browser.see("loses 2 of its 3 messages", "max 0.5/s", "delivery limit 7")
+    assert api.get("queues/%2F/q")["arguments"] == {"x-max-length": 1, "x-delivery-rate": 0.5, "x-delivery-limit": 7}
+    browser.click("Resume queue")
+    browser.see("Queue resumed.")
+    assert api.get("queues/%2F/q")["state"] == "running"
+    browser.check_console()
+
+
 def test_a_login_and_the_view_outlast_a_reload(cluster):
     """The cookie, a second tab, the identity, vhost, filter, order, columns, Back, the pause, and the end of a
     login."""
@@ -142,13 +163,13 @@ def test_forms_offer_keys_and_work_on_several_objects(cluster):
     browser.open("Queues")
     browser.fill("Add queue", name="q1", type="classic", arguments='{"x-mesage-ttl": 5}')
     browser.see("Did you mean 'x-message-ttl'?")
-    assert "x-max-priority" in offered_keys(browser) and "x-delivery-limit" not in offered_keys(browser)
+    assert "x-max-priority" in offered_keys(browser) and "x-quorum-initial-group-size" not in offered_keys(browser)
     browser.click("Remove")
     browser.fill("Add queue", type="quorum")
     browser.choose("Add a key", "x-max-length-bytes")
     browser.find("//*[@class='key']//input").send_keys(str(LONG))
     browser.see("The maximum total body size")
-    assert "x-max-priority" not in offered_keys(browser) and "x-delivery-limit" in offered_keys(browser)
+    assert "x-max-priority" not in offered_keys(browser) and "x-quorum-initial-group-size" in offered_keys(browser)
     browser.click("Add queue")
     browser.see("Queue added.")
     assert api.get("queues/%2F/q1")["arguments"] == {"x-max-length-bytes": LONG, "x-queue-type": "quorum"}
@@ -187,8 +208,8 @@ def test_a_form_sends_only_what_the_user_has_entered(cluster):
         api.put(f"vhosts/{vhost}")
     browser = Browser(api.node).log_in()
     browser.open("Users")
-    browser.submit("Add / update user", name="ann", password="secret", administrator=True)
-    browser.see("User saved.")
+    browser.submit("Add user", name="ann", password="secret", administrator=True)
+    browser.see("User added.")
     assert browser.find("//*[@name='password']").get_property("value") == ""
     assert browser.texts("form input:checked") == []
     browser.open("Queues")
@@ -320,7 +341,8 @@ def test_a_user_with_few_rights_sees_only_what_works(cluster):
     assert browser.texts("nav a > :first-child").count("g l") == 0, "links to the cluster"
     browser.open("Queues")
     browser.submit("Add queue", name="own.1")
-    assert buttons("Queues", "own.1") == {"Browse", "Purge matching", "Bind", "Purge messages", "Delete queue"}
+    changes = {"Bind", "Pause queue", "Update queue", "Delete queue"}
+    assert buttons("Queues", "own.1") == {"Browse", "Purge matching", "Purge messages", *changes}
     assert buttons("Queues", "foreign") == set()
     browser.tab("Consumers")
     browser.see("on your own connections")

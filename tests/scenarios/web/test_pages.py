@@ -58,7 +58,7 @@ def test_an_operator_works_on_a_loaded_cluster(cluster):
     browser.see("finished: 4 messages redriven")
     browser.submit("Move", confirm=True, headers="tenant=globex", destination="fresh")
     browser.see("finished: 4 messages moved")
-    browser.submit("Purge matching", confirm=True, headers="", body="7002")
+    browser.submit("Purge matching", confirm=True, headers="", body="7002", destination="")
     browser.see("finished: 1 message purged")
     assert [depth(a, queue) for queue in ("orders.billing", "fresh", "orders.dead")] == [4, 5, 3]
     for page, text in (("Connections", "checkout"), ("Channels", "checkout"), ("Consumers", "mailer")):
@@ -116,7 +116,7 @@ def test_a_shovel_is_added_and_deleted(cluster):
     browser = Browser(node).log_in()
     browser.open("Shovels")
     browser.submit(
-        "Add / update shovel",
+        "Add shovel",
         name="mover",
         **{"src-uri": "amqp://", "src-queue": "in", "dest-uri": f"amqp://u:SECRET@localhost:{node.port}"},
     )
@@ -144,19 +144,20 @@ def test_an_administrator_sets_up_a_tenant(cluster):
     browser.submit("Add exchange", vhost="tenant", name="events", type="topic")
     browser.see("Exchange added.")
     browser.open("Users")
-    browser.submit("Add / update user", name="ann", password="ann")
-    browser.see("User saved.")
-    browser.find("//td[.='ann']")
-    browser.submit("Add / update user", name="ann", management=True)
+    browser.submit("Add user", name="ann", password="ann")
+    browser.see("User added.")
+    browser.open("Users", "ann")
+    browser.submit("Set tags", management=True)
+    browser.see("Tags set.")
+    browser.open("Users")
     browser.find("//td[.='management']")
     browser.submit("Set permission", user="ann", vhost="tenant")
     browser.see("Permission set.")
     browser.open("Policies")
-    browser.submit("Add / update policy", confirm=True, name="short", pattern="^logs", definition='{"max-length": 9}')
+    browser.submit("Add / update policy", name="short", pattern="^logs", definition='{"max-length": 9}')
     browser.click("Edit")
-    browser.see("already uses this policy")
     browser.submit("Preview", name="stronger", priority="1")
-    browser.see("Matches 1 of 2 queues", "replaces policy short")
+    browser.see("Changes 1 object", "switches from policy short to stronger")
     browser.click("Log out")
     browser.driver.get(browser.driver.current_url.split("#")[0])
     browser.log_in("ann").press("ge")

@@ -41,7 +41,7 @@ def test_an_operator_drains_an_instance_and_edits_a_value(cluster):
     browser.click("Save")
     browser.see("Not saved")
     assert shown_changes(browser) == ["- theirs", "+ line 2", "+ <img src=x>"]
-    browser.click("Save")
+    browser.click("Save", confirm=True)
     browser.see("Config saved.", "guest")
     assert node.ctl("get_config", "app") == f"{LINES}<img src=x>\n"
     browser.click("×")  # the notice would cover the buttons for some seconds

@@ -84,11 +84,11 @@ def test_an_action_that_drops_copies_or_messages_asks_first(cluster):
     browser = Browser(a).log_in()
     browser.open("Queues", "q", "Settings")
     browser.submit("Convert to classic")
-    assert "replicas on other nodes will be deleted" in browser.answer(False)
+    assert "loses 2 mirrors" in browser.answer(False)
     browser.open("Policies")
     browser.submit("Add / update policy", name="short", pattern="^m", priority="9", definition='{"max-length": 1}')
     question = browser.answer(False)
-    assert "may drop messages because of max-length" in question and "may lose mirrors" in question
+    assert "1 of its 2 messages" in question and "loses 2 mirrors" in question
     browser.submit("Add / update policy", name="harmless", pattern="^q", definition='{"dead-letter-exchange": "amq.topic"}')
     browser.see("Policy saved.")
     assert (api.get("queues/%2F/q")["type"], depth(a, "m"), len(api.get("policies"))) == ("quorum", 2, 2)

@@ -85,6 +85,13 @@ TEST_CASE("memory limits of cgroup v1 count too, even if the path is one of the 
   CHECK(groups.limit("4:cpu:/docker/1\nnonsense\n") == kNoLimit);
 }
 
+TEST_CASE("the total of /proc/meminfo is read in bytes") {
+  std::istringstream summary("MemTotal:         524288 kB\nMemFree:          100000 kB\n");
+  CHECK(server::listed_memory_bytes(summary) == 512 << 20);
+  std::istringstream empty;
+  CHECK(server::listed_memory_bytes(empty) == kNoLimit);
+}
+
 TEST_CASE("a CPU quota counts as whole cores, in both versions of cgroups") {
   const CgroupTree groups;
   groups.set("/pod/cpu.max", "max 100000");

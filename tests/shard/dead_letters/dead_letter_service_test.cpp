@@ -188,7 +188,7 @@ TEST_CASE("a target that does not answer for a second delays no other, and gets 
 TEST_CASE("dead letters for a busy target are parked in order") {
   DeadLetterFixture world;
   world.is_persistent = false;
-  world.conditions.is_busy = [&](QueueId queue) { return queue == world.target.id; };
+  world.conditions.is_busy = [&](QueueId queue, bool) { return queue == world.target.id; };
   world.publish("a");
   world.publish("x", "healthy");
   CHECK(world.sent() == "x");

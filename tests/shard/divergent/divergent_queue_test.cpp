@@ -91,15 +91,6 @@ TEST_CASE_FIXTURE(ForkFixture, "the record of a later partition does not replace
   CHECK(later.key != earlier.key);
 }
 
-TEST_CASE_FIXTURE(ForkFixture, "a mirror takes the place of an owner that the winner does not have as a member") {
-  apply(broker::TransferOwner{queue, catalog.queue(queue)->ref.epoch, kPeerNode});
-  peer.start_generation({kLocalNode, 88});
-  CHECK(follow_peer().at(0).definition.owner == kPeerNode);
-  REQUIRE(peer.apply(broker::NodeDown{.node = kPeerNode, .incarnation = 7}).ok());
-  REQUIRE(peer.apply(broker::RemoveNode{kPeerNode}).ok());
-  CHECK(follow_peer().at(0).definition.owner == kLocalNode);
-}
-
 TEST_CASE_FIXTURE(ForkFixture, "a majority that loses knows what it has accepted without the winner") {
   const Position shared = next_in(catalog);
   for (const NodeId to : {kPeerNode, kLocalNode})

@@ -101,16 +101,15 @@ TEST_CASE_FIXTURE(ReconcilerFixture, "divergent messages outlast their queue, wh
   CHECK(host.divergent().count() == 1);
 }
 
-TEST_CASE_FIXTURE(ReconcilerFixture, "a former owner keeps divergent messages unless its successor has taken over") {
+TEST_CASE_FIXTURE(ReconcilerFixture, "a former owner keeps divergent messages even if its successor has taken over") {
   const QueueId queue = host_queue("q");
   run(queue, broker::Enqueue{broker::testing::message("m"), {}, {}, 0});
   apply(broker::TransferOwner{queue, catalog.queue(queue)->ref.epoch, kPeerNode});
   execute(ReconcileQueue{queue}, queue);
-  bool has_taken_over = false;
   SUBCASE("the successor may not know") {}
-  SUBCASE("the successor replicates") { has_taken_over = true, receive(queue, mirror::StartReplication{1}); }
+  SUBCASE("the successor replicates") { receive(queue, mirror::StartReplication{1}); }
   reconciler.set_aside({{.vhost = "/", .definition = *catalog.queue(queue), .is_new = true}}, now, effects);
-  CHECK(host.divergent().count() == (has_taken_over ? 0 : 1));
+  CHECK(host.divergent().count() == 1);
 }
 
 TEST_CASE_FIXTURE(ReconcilerFixture, "messages that the other side of a partition may have delivered are flagged") {

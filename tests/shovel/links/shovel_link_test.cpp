@@ -234,6 +234,19 @@ TEST_CASE_FIXTURE(Shovelling,
   }
 }
 
+TEST_CASE_FIXTURE(Shovelling, "a message that one of an exchange's queues nacks is retried ever more rarely") {
+  b.declare("full", {{{"x-max-length", 0}, {"x-overflow", "reject-publish"}}});
+  b.declare("other");
+  for (const char* queue : {"full", "other"}) b.call(amqp::QueueBind{.queue = queue, .exchange = "amq.fanout"});
+  a.fill("in", "a");
+  start(R"("dest-exchange":"amq.fanout")");
+  pass(120'000);
+  CHECK(b.stats("other").ready < 20);
+  b.call(amqp::QueueDelete{.queue = "full"});
+  pass(61'000);
+  CHECK(a.stats("in").ready + a.stats("in").unacked == 0);
+}
+
 TEST_CASE_FIXTURE(Shovelling,
                   "a message that closes the destination's channel neither blocks nor multiplies the other ones") {
   a.publish("", "in", "x", encoded({.user_id = "other"}));

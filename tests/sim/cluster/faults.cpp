@@ -19,7 +19,13 @@ constexpr Mix kElasticBases[] = {Mix::swarm, Mix::quorum, Mix::swarm, Mix::parti
 
 Mix base_of(Mix mix, std::uint64_t seed) {
   if (mix == Mix::elastic) return kElasticBases[seed % std::size(kElasticBases)];
-  return mix == Mix::splits ? Mix::swarm : mix;
+  return mix == Mix::splits || mix == Mix::forced || mix == Mix::controls ? Mix::swarm : mix;
+}
+
+swarm::Focus focus_of(Mix mix) {
+  if (mix == Mix::splits) return swarm::Focus::recovery;
+  if (mix == Mix::controls) return swarm::Focus::controls;
+  return mix == Mix::forced ? swarm::Focus::stale_winner : swarm::Focus::none;
 }
 
 broker::NodeKind random_kind(Rng& rng) {
@@ -102,8 +108,7 @@ World::World(std::uint64_t seed, Mix mix, Mix variant, bool with_story, std::siz
   }
   if (mix == Mix::shovels) links_.emplace(*this, rng_.next());
   if (mix == Mix::swarm) plan_paging();
-  if (mix == Mix::swarm)
-    swarm_.emplace(*this, rng_.next(), variant == Mix::splits ? swarm::Focus::recovery : swarm::Focus::none);
+  if (mix == Mix::swarm) swarm_.emplace(*this, rng_.next(), focus_of(variant));
   const bool two = scenario_ == Scenario::split;
   const bool is_for_counting = nodes != 0;
   const bool needs_three = mix == Mix::failovers || mix == Mix::partitions;
@@ -113,6 +118,7 @@ World::World(std::uint64_t seed, Mix mix, Mix variant, bool with_story, std::siz
   if (mix == Mix::remedies) nodes = 3;
   if (mix == Mix::retries) nodes = rng_.one_in(4) ? 2 : 3;
   if (variant == Mix::splits) nodes = rng_.one_in(4) ? 3 : 2;
+  if (variant == Mix::forced) nodes = 3;
   if (nodes == 0)
     nodes = two           ? 2
             : needs_three ? 3 + rng_.below(4)

@@ -21,7 +21,7 @@ const std::map<std::string_view, Mix> kMixes{
     {"shovels", Mix::shovels},       {"swarm", Mix::swarm},           {"disks", Mix::disks},
     {"elastic", Mix::elastic},       {"pauses", Mix::pauses},         {"overload", Mix::overload},
     {"everyday", Mix::everyday},     {"retries", Mix::retries},       {"splits", Mix::splits},
-    {"remedies", Mix::remedies},
+    {"remedies", Mix::remedies},     {"forced", Mix::forced},         {"controls", Mix::controls},
 };
 
 struct Options {
@@ -67,7 +67,7 @@ int main(int count, char** arguments) {
     fmt::print("usage: cluster-sim [--seeds N] [--seed FIRST] [--mix MIX] [--story]\n");
     fmt::print(
         "MIX: mirrors, failovers, membership, partitions, registry, quorum, disks, shovels, swarm, splits, "
-        "elastic, pauses, overload, everyday, remedies or retries\n");
+        "forced, controls, elastic, pauses, overload, everyday, remedies or retries\n");
     fmt::print("--count-messages NODES: counts the messages between that many nodes, at least three\n");
     return 64;
   }

@@ -14,6 +14,8 @@ namespace warren::sim::multi_node {
 // `failovers` is `mirrors` with the scenario of that name, `quorum` is `mirrors` with QuorumWork, and
 // `disks` is `quorum` with DiskWork. `elastic` adds ElasticWork to a mix that depends on the seed.
 // `splits` is `swarm` on the smallest clusters, with the faults and features that bear on a recovery.
+// `controls` is `swarm` with an operator who updates, pauses and resumes queues, and with their rate limits.
+// `forced` is `swarm` with an operator who forces and restores nodes whose mirrors are out of date.
 enum class Mix : std::uint8_t {
   definitions,
   mirrors,
@@ -26,6 +28,8 @@ enum class Mix : std::uint8_t {
   shovels,
   swarm,
   splits,
+  forced,
+  controls,
   elastic,
   pauses,
   overload,

@@ -49,7 +49,7 @@ BROKEN_WORDS = """
 
 
 class Browser:
-    def __init__(self, node, prefix=""):
+    def __init__(self, node, prefix="", host="127.0.0.1"):
         require_programs("chromium", "chromedriver")
         require_file(AXE, "tests/scenarios/web/install.sh")
         options = webdriver.ChromeOptions()
@@ -61,7 +61,7 @@ class Browser:
         node.cluster.cleanup.callback(self.driver.quit)
         self.script = self.driver.execute_script
         self.resize(1280, 860)
-        self.driver.get(f"http://127.0.0.1:{node.http_port}{prefix}")
+        self.driver.get(f"http://{host}:{node.http_port}{prefix}")
 
     def resize(self, width, height):
         self.driver.execute_cdp_cmd(

@@ -140,7 +140,6 @@ void examine_plugins(const Survey& survey, Findings& findings) {
     for (const JsonValue& plugin : list_of(fields_of(node), "enabled_plugins"))
       if (plugin.is_string()) plugins.insert(plugin.get_string());
   for (const std::string_view plugin : manage::kBuiltInPlugins) plugins.erase(plugin);
-  plugins.erase("rabbitmq_message_deduplication");  // examine_queues() and examine_exchanges() report the differences
   if (!plugins.empty())
     findings.push_back({fmt::format("Warren does not support these plugins: {}", fmt::join(plugins, ", ")),
                         "Clients and authentication methods that depend on them must be changed or stay on RabbitMQ."});

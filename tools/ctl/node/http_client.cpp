@@ -35,10 +35,16 @@ class Exchange {
   error_code write(const http::request<http::string_body>& request) {
     return error_ = connection_.transfer([&](auto& stream, auto done) { http::async_write(stream, request, done); });
   }
-  error_code read(http::response_parser<http::string_body>& parser) {
+  // Skips interim responses (RFC 9110, 15.2).
+  error_code read(http::response<http::string_body>& response) {
     beast::flat_buffer buffer(manage::limits::kUnparsedHttpBytesMax);
-    return error_ =
-               connection_.transfer([&](auto& stream, auto done) { http::async_read(stream, buffer, parser, done); });
+    do {
+      http::response_parser<http::string_body> parser;
+      parser.body_limit(manage::limits::kResponseBytesMax);
+      error_ = connection_.transfer([&](auto& stream, auto done) { http::async_read(stream, buffer, parser, done); });
+      response = parser.release();
+    } while (!error_ && http::to_status_class(response.result_int()) == http::status_class::informational);
+    return error_;
   }
   error_code error() const { return error_; }
 
@@ -142,10 +148,9 @@ Result<ReceivedResponse, ConnectError> send_http(const NodeUrl& url, HttpMethod 
   message.body() = std::move(body);
   message.prepare_payload();
   if (const error_code error = exchange.write(message)) return connect_error(error, true);
-  http::response_parser<http::string_body> parser;
-  parser.body_limit(manage::limits::kResponseBytesMax);
-  if (const error_code error = exchange.read(parser)) return connect_error(error, true);
-  return ReceivedResponse{parser.get().result_int(), std::move(parser.get().body())};
+  http::response<http::string_body> response;
+  if (const error_code error = exchange.read(response)) return connect_error(error, true);
+  return ReceivedResponse{response.result_int(), std::move(response.body())};
 }
 
 HttpNodeClient::HttpNodeClient(NodeUrl url) : url_(std::move(url)), name_(fmt::format("{}:{}", url_.host, url_.port)) {}

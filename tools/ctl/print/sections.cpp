@@ -180,6 +180,7 @@ std::string print_cluster_status(const JsonMap& cells) {
 std::string print_status(const JsonMap& cells, std::string_view unit) {
   Sections sections;
   sections.add("Runtime", runtime(cells));
+  sections.add_or_none("Plugins", texts(list_of(cells, "active_plugins")));
   sections.add("Data directory", {fmt::format("Node data directory: {}", text_of(cells, "data_directory"))});
   sections.add_or_none("Config files", texts(list_of(cells, "config_files")));
   sections.add_or_none("Log file(s)", texts(list_of(cells, "log_files")));

@@ -47,7 +47,7 @@ env:
     valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
   {{- end }}
   {{- with .Values.extraEnv }}
-  {{- toYaml . | nindent 12 }}
+  {{- toYaml . | nindent 2 }}
   {{- end }}
 securityContext:
   readOnlyRootFilesystem: true
@@ -69,7 +69,7 @@ volumeMounts:
   - {name: logins, mountPath: /etc/rabbitmq-logins, readOnly: true}
   {{- end }}
   {{- with .Values.extraVolumeMounts }}
-  {{- toYaml . | nindent 12 }}
+  {{- toYaml . | nindent 2 }}
   {{- end }}
 {{- end }}
 
@@ -88,7 +88,7 @@ volumeMounts:
   secret: {secretName: {{ quote . }}, defaultMode: 0440}
 {{- end }}
 {{- with .Values.extraVolumes }}
-{{- toYaml . | nindent 8 }}
+{{- toYaml . | nindent 0 }}
 {{- end }}
 {{- end }}
 

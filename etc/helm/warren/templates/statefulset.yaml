@@ -16,7 +16,7 @@ spec:
       labels: {{- include "warren.labels" . | nindent 8 }}
       annotations:
         # Restarts the pods when their settings change.
-        checksum/settings: {{ print (include "warren.settings" .) .Values.extraSettings | sha256sum | quote }}
+        checksum/settings: {{ print (include "warren.settings" .) .Values.extraSettings .Values.advancedConfig | sha256sum | quote }}
         {{- with .Values.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

@@ -91,6 +91,8 @@ std::vector<Golden> golden_partition_commands() {
       {SetDecommissioning{NodeId(3), true}, "36010000000400000003020000000101"},
       {SetMember{QueueId(7), NodeId(3), true}, "2d01000000080000000000000007020000000400000003030000000101"},
       {ConvertQueue{QueueId(7), QueueType::quorum}, "2e01000000080000000000000007020000000101"},
+      {UpdateQueue{QueueId(7), {{{"a", amqp::Void()}}}}, "3a010000000800000000000000070200000003016156"},
+      {SetPaused{QueueId(7), 5}, "3b0100000008000000000000000702000000080000000000000005"},
   };
 }
 

@@ -100,6 +100,17 @@ TEST_CASE("only persistent messages of durable queues are in the WAL, and their 
   CHECK(passing.events_when_durable.empty());
 }
 
+TEST_CASE("the WAL records deliveries that precede a transient message which was published as redelivered") {
+  QueueFixture fixture(durable_settings());
+  WalRecordWriter replication;
+  fixture.effects.replication = &replication;
+  fixture.queue.set_mirrored(true);
+  fixture.publish(persistent_message("p"));
+  fixture.run(Enqueue{message("t"), kPublisherSession, kChannel, 0, true});
+  fixture.get(false);
+  CHECK(take_wal_records(fixture) == "enqueue 1 delivered 2");
+}
+
 TEST_CASE("a message that goes straight to a no-ack consumer does not touch the disk") {
   QueueFixture fixture(durable_settings());
   fixture.consume(1, {.no_ack = true});

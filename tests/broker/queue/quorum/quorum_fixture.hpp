@@ -6,7 +6,7 @@
 namespace warren::broker::testing {
 
 struct QuorumFixture : QueueFixture {
-  explicit QuorumFixture(const QueueSettings& settings = {.quorum = QuorumSettings()}, Epoch epoch = Epoch(1))
+  explicit QuorumFixture(const QueueSettings& settings = {.is_quorum = true}, Epoch epoch = Epoch(1))
       : QueueFixture(settings, epoch) {}
 
   void give_back(Position first, Position last, RequeueCause cause = RequeueCause::nack) {

@@ -12,7 +12,7 @@ namespace {
 
 // The former owner has delivered a, b and c, but not d and e.
 struct NewOwner : QuorumFixture {
-  explicit NewOwner(bool is_paged = false) : QuorumFixture({.quorum = QuorumSettings()}, Epoch(2)) {
+  explicit NewOwner(bool is_paged = false) : QuorumFixture({.is_quorum = true}, Epoch(2)) {
     QuorumFixture former;
     former.effects.replication = effects.replication = &records;
     former.queue.set_mirrored(true);
@@ -46,7 +46,7 @@ TEST_CASE("reclaimed messages stay unacked and count against the prefetch, even 
 }
 
 TEST_CASE("messages of every priority are reclaimed") {
-  const QueueSettings settings{.max_priority = 5, .quorum = QuorumSettings()};
+  const QueueSettings settings{.max_priority = 5, .is_quorum = true};
   WalRecordWriter records;
   QuorumFixture former(settings);
   QuorumFixture q(settings, Epoch(2));

@@ -1,12 +1,14 @@
 #include "tests/sim/cluster/swarm/features.hpp"
 
 #include <algorithm>
+#include <array>
 #include <functional>
 #include <map>
 
 #include "broker/catalog/policies/policy_checks.hpp"
 #include "broker/exchange/types.hpp"
 #include "broker/queue/arguments.hpp"
+#include "broker/queue/control_arguments.hpp"
 #include "broker/queue/queue_types.hpp"
 
 namespace warren::sim::multi_node::swarm {
@@ -32,6 +34,11 @@ constexpr std::string_view kRecoveryFeatures[] = {"splits",
                                                   "deletions only during splits",
                                                   "no operators",
                                                   "quiet start"};
+constexpr std::string_view kStaleWinnerFeatures[] = {"force_boot",   "restores",    "classic",
+                                                     "first policy", "mirrors",     "mirrors for all queues",
+                                                     "no operators", "quiet start", "deletions only during splits"};
+constexpr std::string_view kControlFeatures[] = {"update_queue",  "pause_queue", "x-delivery-rate", "x-delivery-limit",
+                                                 "basic.consume", "basic.get",   "first policy",    "mirrors"};
 
 using MakeValue = std::function<amqp::Value(Rng&)>;
 
@@ -69,6 +76,10 @@ const std::map<std::string_view, MakeValue>& value_makers() {
       {"delayed-retry-min", number_between(1, 200)},
       {"delayed-retry-type", word_of({"all", "failed", "returned", "disabled"})},
       {"delivery-limit", limit_between(0, 3)},
+      {"delivery-rate",
+       [](Rng& rng) {
+         return amqp::Value(pick(std::array{0.5, 2.5, 10.0, 100.0, 1000.0}, rng));
+       }},
       {"expires", limit_between(200, 2500)},
       {"federation-upstream", word_of({"upstream"})},
       {"federation-upstream-pattern", word_of({"^up"})},
@@ -175,6 +186,8 @@ std::uint64_t Features::hash_of(std::string_view feature) const {
 }
 
 bool Features::is_in_focus(std::string_view feature) const {
+  if (focus_ == Focus::controls) return std::ranges::count(kControlFeatures, feature) != 0;
+  if (focus_ == Focus::stale_winner) return std::ranges::count(kStaleWinnerFeatures, feature) != 0;
   return focus_ == Focus::recovery && std::ranges::count(kRecoveryFeatures, feature) != 0;
 }
 
@@ -183,7 +196,7 @@ bool Features::has(std::string_view feature) const {
 }
 
 bool Features::has_fault(std::string_view fault) const {
-  if (focus_ == Focus::none) return has(fault);
+  if (focus_ == Focus::none || focus_ == Focus::controls) return has(fault);
   return hash_of(fault) % 16 < (is_in_focus(fault) ? 9 : 1);
 }
 
@@ -199,6 +212,30 @@ amqp::Value Features::make_value(std::string_view key, std::size_t queue) {
   return value_makers().at(without_prefix(key))(rng_);
 }
 
+bool Features::may_declare(broker::QueueType type, std::string_view argument) const {
+  const bool is_about_redeliveries =
+      argument == broker::kDeliveryLimitArgument || argument.starts_with("x-delayed-retry");
+  const bool is_control =
+      argument == broker::kDeliveryRateArgument || (type == broker::QueueType::classic && is_about_redeliveries);
+  return has(argument) && (!is_control || focus_ == Focus::controls);
+}
+
+amqp::Table Features::make_update(const broker::QueueDefinition& queue) {
+  std::vector<std::string_view> names;
+  for (const broker::ArgumentSpec& argument : broker::queue_type_info(queue.type).arguments)
+    if (argument.name != "x-dead-letter-exchange" && argument.name != "x-dead-letter-routing-key")
+      names.push_back(argument.name);
+  names = subset(names);
+  amqp::Table changes;
+  for (std::uint64_t count = 1 + rng_.below(2); count > 0; --count) {
+    const std::string_view name = has("x-delivery-rate") && rng_.one_in(4) ? "x-delivery-rate" : pick(names, rng_);
+    changes.set(name, rng_.one_in(3) ? amqp::Value(amqp::Void()) : make_value(name.substr(kArgumentPrefix.size()), 0));
+  }
+  if (changes.find("x-delayed-retry-type") != nullptr)
+    changes.set("x-delayed-retry-min", make_value("delayed-retry-min", 0));
+  return changes;
+}
+
 broker::QueueDefinition Features::make_queue(std::size_t number) {
   broker::QueueDefinition queue;
   queue.name = queue_name(number);
@@ -208,7 +245,7 @@ broker::QueueDefinition Features::make_queue(std::size_t number) {
   queue.auto_delete = is_classic && has("auto-delete queues") && rng_.one_in(2);
   if (is_classic && has("exclusive queues") && rng_.one_in(4)) queue.exclusive_owner.id = SessionId(1);
   for (const broker::ArgumentSpec& argument : broker::queue_type_info(queue.type).arguments)
-    if (has(argument.name) && rng_.one_in(2))
+    if (may_declare(queue.type, argument.name) && rng_.one_in(2))
       queue.arguments.set(argument.name, make_value(argument.name.substr(kArgumentPrefix.size()), number));
   complete_arguments(queue, number);
   if (const auto error = broker::check_new_queue(queue, "/")) sim_.fail(kUsesAllTables, "{}", error->text);
@@ -228,7 +265,7 @@ void Features::complete_arguments(broker::QueueDefinition& queue, std::size_t nu
   if (is_set("x-dead-letter-exchange") && !rng_.one_in(4)) require("x-dead-letter-routing-key");
   if (is_set("x-delayed-retry-type")) require("x-delayed-retry-min");
   if (queue.auto_delete || queue.exclusive() || is_set("x-expires") || is_set("x-single-active-consumer") ||
-      is_set("x-delayed-retry-type") || is_set("x-message-deduplication"))
+      (is_set("x-delayed-retry-type") && focus_ != Focus::controls) || is_set("x-message-deduplication"))
     arguments.erase("x-partitions");
   if (is_set("x-deduplication-property")) arguments.erase("x-deduplication-header");
 }
@@ -244,11 +281,15 @@ broker::PolicyDefinition Features::make_policy(std::size_t queues, const std::ve
   policy.pattern = rng_.one_in(2) ? "." : fmt::format("^{}$", queue_name(rng_.below(queues)));
   policy.apply_to = policy.kind == broker::PolicyKind::user ? pick(kTargets, rng_) : broker::ApplyTo::queues;
   policy.priority = static_cast<std::int64_t>(rng_.below(3));
+  if (prefers("mirrors for all queues")) {
+    policy.pattern = ".";
+    policy.apply_to = ApplyTo::queues;
+  }
   std::vector<std::string_view> keys = broker::policy_keys(policy.kind);
   std::erase_if(keys, is_mirroring_key);
   keys = subset(keys);
   // Mirrors are what most faults of a classic queue need, so the keys for them are more frequent than the other ones.
-  const bool mirrors = (has("ha-mode") || has("mirrors")) && rng_.one_in(2);
+  const bool mirrors = prefers("mirrors for all queues") || ((has("ha-mode") || has("mirrors")) && rng_.one_in(2));
   if (mirrors) add_mirror_keys(policy, nodes);
   for (std::uint64_t count = rng_.below(3) + (mirrors ? 0 : 1); count > 0; --count)
     if (const std::string_view key = pick(keys, rng_); !conflicts(policy.definition, key))

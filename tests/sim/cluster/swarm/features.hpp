@@ -51,6 +51,8 @@ const auto& pick(const Range& range, Rng& rng) {
 enum class Focus : std::uint8_t {
   none,
   recovery,  // splits, lost disc nodes and queues that are deleted meanwhile, with few other faults to end them early
+  stale_winner,  // force_boot and restores of nodes with mirrors, which then win against more recent replicas
+  controls,      // updates, pauses, rate limits, and redelivery arguments on classic queues, which no other seed uses
 };
 
 class Features {
@@ -63,6 +65,7 @@ class Features {
   bool has(std::string_view feature) const;
   // Like has(), but false in a seed without a focus.
   bool prefers(std::string_view feature) const { return is_in_focus(feature) && has(feature); }
+  bool uses_controls() const { return focus_ == Focus::controls; }
   // Like has(), but with a focus, a fault outside of it is rare.
   bool has_fault(std::string_view fault) const;
 
@@ -71,10 +74,13 @@ class Features {
   broker::QueueDefinition make_queue(std::size_t number);
   // Returns a valid policy for one or all of this many queues. `nodes`: the names of all nodes.
   broker::PolicyDefinition make_policy(std::size_t queues, const std::vector<std::string>& nodes);
+  // Returns changes for UpdateQueue, which the queue may refuse. They leave its dead letter target alone.
+  amqp::Table make_update(const broker::QueueDefinition& queue);
   ExchangeKind make_exchange();
 
  private:
   void check_tables();
+  bool may_declare(broker::QueueType type, std::string_view argument) const;
   std::uint64_t hash_of(std::string_view feature) const;
   bool is_in_focus(std::string_view feature) const;
   // `key`: a policy key, or an argument without "x-". `queue`: the highest number that may get dead letters.

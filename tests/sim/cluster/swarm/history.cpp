@@ -30,7 +30,7 @@ void add_rule(std::string_view key, const amqp::Value& value, QueueType type, Ru
   if (key == "max-length-bytes") rules.least_limit_bytes = std::min(rules.least_limit_bytes, number);
   rules.has_ttl |= key == "message-ttl" && is_reached;
   rules.has_length_limit |= key.starts_with("max-length") && is_reached;
-  rules.has_delivery_limit |= key.ends_with("delivery-limit") && is_reached && type == QueueType::quorum;
+  rules.has_delivery_limit |= key.ends_with("delivery-limit") && is_reached;
   rules.has_at_most_once |= key == "dead-letter-strategy" && is_word(&value, "at-most-once");
   rules.promotes_any_mirror |= key.starts_with("ha-promote") && is_word(&value, "always");
 }
@@ -48,9 +48,14 @@ Rules History::rules_of(const QueueHistory& queue) const {
   bool may_drop_head = !is_word(overflow, "reject-publish");
   for (const QueueType type : types) {
     for (const auto& [name, value] : declared.arguments.entries) add_rule(name.substr(2), value, type, rules);
+    for (const amqp::Table& changes : queue.updates) {
+      for (const auto& [name, value] : changes.entries) add_rule(name.substr(2), value, type, rules);
+      may_drop_head |= changes.find("x-overflow") != nullptr;
+    }
     for (const broker::PolicyDefinition& policy : policies) {
       if (!may_apply(policy, declared.name, type)) continue;
-      for (const auto& [key, value] : policy.definition.entries) add_rule(key, value, type, rules);
+      for (const auto& [key, value] : policy.definition.entries)
+        if (key != "delivery-limit" || type == QueueType::quorum) add_rule(key, value, type, rules);
       rules.has_dead_letter_policy |= policy.definition.find("dead-letter-exchange") != nullptr;
       // The policy of a quorum queue overrides the argument.
       may_drop_head |= type == QueueType::quorum && policy.definition.find("overflow") != nullptr;

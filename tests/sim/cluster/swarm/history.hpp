@@ -52,10 +52,11 @@ struct Deletion {
 };
 
 struct QueueHistory {
-  broker::QueueDefinition declaration;  // every client declares it like this
-  bool allows_no_ack = false;           // clients may get and consume without acks
-  bool may_be_converted = false;        // an operator has asked for another type
-  std::vector<QueueLife> lives = {};    // in order; only the last one may exist
+  broker::QueueDefinition declaration;    // every client declares it like this
+  bool allows_no_ack = false;             // clients may get and consume without acks
+  bool may_be_converted = false;          // an operator has asked for another type
+  std::vector<amqp::Table> updates = {};  // all changes of its arguments that were ever requested
+  std::vector<QueueLife> lives = {};      // in order; only the last one may exist
 
   // In any generation.
   std::vector<Deletion> deletions = {};

@@ -132,6 +132,8 @@ void SwarmChannel::on_refused(const amqp::ChannelClose& close) {
   shared_.sim.log("{} is closed: {}", name_, close.reply_text);
   ++shared_.counts[fmt::format("channels closed with {}", close.reply_code)];
   probe_failure_ = close.reply_text;
+  if (close.reply_text.find("inequivalent arg") != std::string_view::npos)
+    return shared_.sim.fail("the declaration of a queue stays valid", "{}", close.reply_text);
   wire_.send(number_, amqp::ChannelCloseOk{});
   // If both sides have sent channel.close, the broker still replies to ours.
   if (state_ == State::waiting && request_.method == "channel.close") return;

@@ -101,7 +101,7 @@ bool SwarmWork::check_exclusive_queues_end() {
 bool SwarmWork::probe_through_every_node() {
   // The ends of the connections must have reached the owners, which may have had exclusive consumers.
   world_.run_until(world_.sim_.now + kSecond);
-  if (!world_.converge_or_recover()) return false;
+  if (!world_.converge_or_recover() || !release_controls()) return false;
   // While most members of a queue are behind, it can confirm nothing, and rightly refuses a publish after the wait
   // limit. With the simulator's small chunks and windows, a catch-up can take longer than its shortest limits. One that
   // does not end is left to the probes, which then fail.

@@ -40,6 +40,7 @@ SwarmWork::SwarmWork(World& world, std::uint64_t seed, swarm::Focus focus)
                });
              }),
       split_watch_(world.sim_, history_, world.members_),
+      control_watch_(world.sim_),
       has_faults_(!shared_.rng.one_in(10)) {
   shared_.on_accepted = [this](const Member& server) { split_watch_.on_accepted(server); };
 }
@@ -47,6 +48,7 @@ SwarmWork::SwarmWork(World& world, std::uint64_t seed, swarm::Focus focus)
 void SwarmWork::observe(const Member& member, ShardIndex index, const shard::ShardEffects& effects) {
   split_watch_.observe(member, index, effects);
   watch_.observe(member, index);
+  if (features_.uses_controls()) control_watch_.observe(member, index);
 }
 
 void SwarmWork::start() {
@@ -113,7 +115,7 @@ void SwarmWork::operate(Member& at) {
   // An operator's changes would hide whether the use by clients is noticed.
   if (features_.prefers("no operators")) return;
   const bool is_slow = world_.sim_.now > slow_from_ && world_.sim_.now < slow_until_;
-  if (shared_.rng.one_in(is_slow ? 40 : 2) && may_use(at)) run_one_of(kOperations, at);
+  if (shared_.rng.one_in(is_slow ? 40 : 2) && may_use(at) && !use_controls(at)) run_one_of(kOperations, at);
 }
 
 void SwarmWork::run_one_of(std::span<const Choice> choices, Member& member) {
@@ -315,6 +317,7 @@ void SwarmWork::set_memory_alarm(Member& member, bool is_on) {
 
 void SwarmWork::on_process_end(const Member& member) {
   watch_.on_process_end(member);
+  control_watch_.on_process_end(member);
   for (const ShardThread& thread : member.threads) removed_by_ended_ += thread.shard->queues().removals().counts();
 }
 

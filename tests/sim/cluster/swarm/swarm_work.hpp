@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "broker/counts/removals.hpp"
+#include "tests/sim/cluster/swarm/control_watch.hpp"
 #include "tests/sim/cluster/swarm/queue_watch.hpp"
 #include "tests/sim/cluster/swarm/split_watch.hpp"
 #include "tests/sim/cluster/swarm/swarm_client.hpp"
@@ -72,6 +73,13 @@ class SwarmWork {
   void fail_after_request(Member& server);
   void set_memory_alarm(Member& member, bool is_on);
 
+  // ---- swarm_controls.cpp ----
+  // Returns whether the operator has used a control.
+  bool use_controls(Member& at);
+  void update(Member& at);
+  // Resumes all queues, and raises low rates, so that the queues can be emptied. Returns whether the run goes on.
+  bool release_controls();
+
   // ---- swarm_recovery.cpp ----
   Micros cut_off(const Member& member, Micros duration);
   // How long the node of a pair needs at most to continue without its peer.
@@ -97,6 +105,7 @@ class SwarmWork {
   swarm::Shared shared_;
   swarm::QueueWatch watch_;
   swarm::SplitWatch split_watch_;
+  swarm::ControlWatch control_watch_;
   std::deque<swarm::SwarmClient> clients_;  // in the order of World::connections_
   broker::RemovalCounts removed_by_ended_;  // processes
   bool has_faults_;

@@ -21,7 +21,7 @@ TEST_CASE("without a limit, messages go to the tail in the order of their return
     CHECK(q.get_all() == "a* b* c d");
   }
   SUBCASE("where they count against the length limit") {
-    q.apply_settings({.max_length = 2, .quorum = QuorumSettings()});
+    q.apply_settings({.max_length = 2, .is_quorum = true});
     CHECK(q.get_all() == "a* d");
   }
   SUBCASE("where they are purged") {
@@ -50,7 +50,7 @@ TEST_CASE("without a limit, messages go to the tail in the order of their return
 }
 
 TEST_CASE("with priorities, a message returns to the head of its own, also if it was paged out") {
-  QuorumFixture q({.max_priority = 5, .quorum = QuorumSettings()});
+  QuorumFixture q({.max_priority = 5, .is_quorum = true});
   q.publish(priority_message("low", 0));
   q.publish(priority_message("a", 5));
   q.publish(priority_message("b", 5));
@@ -82,7 +82,7 @@ TEST_CASE("the loss of a node does not count as a delivery") {
 }
 
 TEST_CASE("a paged-out message beyond the delivery limit is read and dead-lettered without a consumer") {
-  QuorumFixture q({.dead_letter = DeadLetterTarget{"x"}, .quorum = QuorumSettings{0}});
+  QuorumFixture q({.dead_letter = DeadLetterTarget{"x"}, .is_quorum = true, .delivery_limit = 0});
   q.publish_all({"a", "b"});
   q.get(false);
   q.page_out_unacked();
@@ -93,7 +93,7 @@ TEST_CASE("a paged-out message beyond the delivery limit is read and dead-letter
 }
 
 TEST_CASE("the delay of a retry grows with the count up to its maximum, for the chosen causes") {
-  QuorumFixture q({.quorum = QuorumSettings{.retry = {.after_failure = true, .min_ms = 100, .max_ms = 250}}});
+  QuorumFixture q({.is_quorum = true, .retry = {.after_failure = true, .min_ms = 100, .max_ms = 250}});
   q.consume(1);
   q.publish("a");
   q.take_deliveries();
@@ -108,12 +108,45 @@ TEST_CASE("the delay of a retry grows with the count up to its maximum, for the 
   CHECK(q.take_deliveries() == "a*");
 }
 
+TEST_CASE("a classic queue with a delivery limit requeues at the head, and counts until the limit") {
+  QuorumFixture q({.dead_letter = DeadLetterTarget{"x"}, .delivery_limit = 1});
+  q.publish_all({"a", "b"});
+  q.return_head();
+  const GetReply second = q.get(false);
+  CHECK(second.message->routing_key() == "a");
+  CHECK(second.counter == 1);
+  SUBCASE("and then dead-letters the message") {
+    q.give_back(1, 1, RequeueCause::channel_end);
+    CHECK(q.take_dead_letters() == "a:delivery_limit");
+    CHECK(q.get_all() == "b");
+  }
+  SUBCASE("but not a requeue that the broker has caused") {
+    q.give_back(1, 1, RequeueCause::broker);
+    CHECK(q.get_all() == "a* b");
+  }
+}
+
+TEST_CASE("a classic queue delivers other messages during a retry delay") {
+  QuorumFixture q({.retry = {.after_return = true, .min_ms = 100}});
+  q.consume(1, {.prefetch = 1});
+  q.publish_all({"a", "b"});
+  q.take_deliveries();
+  q.give_back(1, 1);
+  q.ack(2, 2, AckOutcome::acked);
+  CHECK(q.take_deliveries() == "b");
+  SUBCASE("until it has passed") { q.wait(100); }
+  SUBCASE("until an operator shortens it") { q.apply_settings({.retry = {.after_return = true, .min_ms = 1}}); }
+  SUBCASE("until an operator removes it") { q.apply_settings({.delivery_limit = 5}); }
+  SUBCASE("until the queue no longer counts deliveries") { q.apply_settings({}); }
+  CHECK(q.take_deliveries() == "a*");
+}
+
 TEST_CASE("a dead message with a mandatory dead letter counts against the length limit") {
   QuorumFixture q({.max_length = 1,
                    .dead_letter = DeadLetterTarget{"x", {}, true},
                    .overflow = Overflow::reject_publish,
                    .durable = true,
-                   .quorum = QuorumSettings()});
+                   .is_quorum = true});
   q.publish(message("a", 0, {.persistent = true}));
   q.get(false);
   q.ack(1, 1, AckOutcome::rejected);
@@ -125,7 +158,7 @@ TEST_CASE("a dead message with a mandatory dead letter counts against the length
 }
 
 TEST_CASE("a single active consumer yields to a higher priority when it has acked its messages") {
-  QuorumFixture q({.single_active_consumer = true, .quorum = QuorumSettings()});
+  QuorumFixture q({.single_active_consumer = true, .is_quorum = true});
   q.consume(1);
   q.publish("a");
   q.consume(2, {.priority = 1});

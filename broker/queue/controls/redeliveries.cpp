@@ -1,25 +1,36 @@
-#include "broker/queue/quorum/redeliveries.hpp"
+#include "broker/queue/controls/redeliveries.hpp"
 
 #include <algorithm>
-#include <limits>
 
 #include "base/check.hpp"
 
 namespace warren::broker {
 namespace {
 
-// The count of a message that a client has rejected for good.
-constexpr std::uint32_t kRejectedCount = std::numeric_limits<std::uint32_t>::max();
+constexpr std::uint32_t kRejectedCount = DeliveryCounts::kRejected;
 // Bounds the work of one call.
 constexpr std::size_t kReleasedAtOnceMax = 4096;
 
+std::int64_t longest_delay_ms(const DelayedRetry& retry) {
+  return retry.after_failure || retry.after_return ? std::max(retry.min_ms, retry.max_ms) : 0;
+}
+
 }  // namespace
 
-void Redeliveries::apply_settings(const QueueSettings& settings) {
-  settings_ = *settings.quorum;
+bool Redeliveries::apply_settings(const QueueSettings& settings, const Now&) {
+  const bool was_holding = !empty() || blocked_until_ != kNever;
+  // Messages must not go on waiting for a delay that an operator has just shortened or removed.
+  const bool ends_delay = longest_delay_ms(settings.retry) < longest_delay_ms(retry_);
+  delivery_limit_ = settings.delivery_limit;
+  retry_ = settings.retry;
   keeps_order_ = settings.partition != nullptr;
-  keeps_letters_ = settings.dead_letter && settings.dead_letter->is_mandatory;
-  if (keeps_order_) release_all();
+  has_tail_ = settings.is_quorum && !keeps_order_ && messages_.levels() == 1 && delivery_limit_ < 0;
+  keeps_letters_ = settings.is_quorum && settings.dead_letter && settings.dead_letter->is_mandatory;
+  if (ends_delay)
+    release_all();
+  else if (keeps_order_)
+    release_held();
+  return was_holding;
 }
 
 std::uint32_t Redeliveries::count_of(Position position) const {
@@ -36,27 +47,33 @@ std::uint32_t Redeliveries::delivery_count(const QueuedMessage& queued) const {
 }
 
 std::int64_t Redeliveries::delay_ms(RequeueCause cause, std::uint32_t count) const {
-  const DelayedRetry& retry = settings_.retry;
-  if (keeps_order_ || !(cause == RequeueCause::nack ? retry.after_return : retry.after_failure)) return 0;
-  const std::int64_t most = std::max(retry.min_ms, retry.max_ms);
-  return retry.min_ms > most / count ? most : retry.min_ms * count;
+  if (!(cause == RequeueCause::nack ? retry_.after_return : retry_.after_failure)) return 0;
+  const std::int64_t most = longest_delay_ms(retry_);
+  return retry_.min_ms > most / count ? most : retry_.min_ms * count;
 }
 
-void Redeliveries::requeue(RequeueCause cause, Instant now) {
-  const bool has_tail = !keeps_order_ && messages_.levels() == 1;
-  const bool goes_to_tail = has_tail && settings_.delivery_limit < 0 && cause != RequeueCause::channel_end;
+bool Redeliveries::take_requeued(UnackedMessage& message) {
+  added_.push_back(std::move(message));
+  return true;
+}
+
+void Redeliveries::end_requeue(RequeueCause cause, bool, const Now& now) {
+  const bool goes_to_tail = has_tail_ && cause != RequeueCause::channel_end;
   const bool are_many = added_.size() > kReleasedAtOnceMax;
   while (!added_.empty()) {
     UnackedMessage message = added_.pop_front();
     message.queued.redelivered = 1;
     const Position position = message.queued.position;
     const std::uint32_t count = std::min(delivery_count(message.queued) + 1, kRejectedCount - 1);
-    messages_.record_count(position, count);
+    messages_.record_count(position, count, message.queued.message.get());
+    const std::int64_t delay = exceeds_limit(count) ? 0 : delay_ms(cause, count);
+    const Instant due = now.instant_ms + delay;
+    if (delay != 0 && keeps_order_) blocked_until_ = blocked_until_ == kNever ? due : std::max(blocked_until_, due);
     // A spent message that is paged out is discarded when it is at the head, and in memory again.
     if (exceeds_limit(count) && message.queued.message) {
       spent_.push_back(std::move(message.queued));
-    } else if (const std::int64_t delay = exceeds_limit(count) ? 0 : delay_ms(cause, count); delay != 0) {
-      due_.emplace(now + delay, position);
+    } else if (delay != 0 && !keeps_order_) {
+      due_.emplace(due, position);
       delayed_.add(std::move(message));
     } else if (goes_to_tail) {
       tail_order_.push_back({position, messages_.next_position()});
@@ -70,10 +87,15 @@ void Redeliveries::requeue(RequeueCause cause, Instant now) {
 }
 
 void Redeliveries::on_rejected(Position position) {
-  if (keeps_letters_) messages_.record_count(position, kRejectedCount);
+  if (keeps_letters_) messages_.record_count(position, kRejectedCount, nullptr);
 }
 
-std::optional<Redeliveries::Spent> Redeliveries::advance() {
+void Redeliveries::on_head_changed(const DeadLettering& dead_lettering, QueueEffects& effects) {
+  while (std::optional<Spent> spent = take_spent())
+    dead_lettering.discard(messages_, std::move(spent->queued), spent->reason, effects);
+}
+
+std::optional<Redeliveries::Spent> Redeliveries::take_spent() {
   if (!spent_.empty()) return Spent{spent_.pop_front()};
   if (!tail_order_.empty()) release_tail();
   ReadyMessages& ready = messages_.ready();
@@ -99,12 +121,20 @@ void Redeliveries::release_tail() {
   }
 }
 
-void Redeliveries::release_due(Instant now) {
-  for (std::size_t left = kReleasedAtOnceMax; left > 0 && deadline() <= now; --left, due_.pop())
+bool Redeliveries::begin_last_deliveries(Consumers*, bool, const Now& now, const QueueEffects&) {
+  if (deadline() > now.instant_ms) return false;
+  blocked_until_ = kNever;
+  for (std::size_t left = kReleasedAtOnceMax; left > 0 && deadline() <= now.instant_ms; --left, due_.pop())
     delayed_.release(due_.top().second, due_.top().second);
+  return true;
 }
 
 void Redeliveries::release_all() {
+  release_held();
+  blocked_until_ = kNever;
+}
+
+void Redeliveries::release_held() {
   tail_.release_all();
   delayed_.release_all();
   tail_order_ = {};
@@ -161,7 +191,7 @@ class Redeliveries::MergingVisitor final : public ReadyVisitor {
   Position next_;  // 0: none is left
 };
 
-bool Redeliveries::visit_ready(Level level, Position after, ReadyVisitor& visitor) const {
+std::optional<bool> Redeliveries::visit_ready(Level level, Position after, ReadyVisitor& visitor) const {
   MergingVisitor merging(*this, level, after, visitor);
   return messages_.ready().level(level).visit_behind(after, {messages_.chunks(), level}, merging) &&
          merging.visit_below(messages_.next_position());

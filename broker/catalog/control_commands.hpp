@@ -1,0 +1,40 @@
+// ReplicatedCatalog commands by which operators control a queue that is in use: they update its arguments, or pause it.
+#pragma once
+
+#include "broker/catalog/checks.hpp"
+#include "broker/catalog/replicated_catalog.hpp"
+
+namespace warren::broker {
+
+// Returns the queue as it is after UpdateQueue, or why the update is refused: an argument is unknown, has an invalid
+// value, or is one that a queue reads only when it is created. A value that the queue already has is never refused.
+// Requires: clients can name the queue.
+Result<QueueDefinition, ClientError> updated_queue(const ReplicatedCatalog& catalog, const QueueDefinition& queue,
+                                                   const amqp::Table& changes);
+
+// Returns why the queue cannot be paused or resumed.
+CheckError check_pausable(const ReplicatedCatalog& catalog, const QueueDefinition& queue);
+
+// Refuses a new queue that uses a control which not all members of the cluster support yet. Checked only before a
+// proposal.
+CheckError check_controls_supported(const ReplicatedCatalog& catalog, const QueueDefinition& wanted);
+
+// Lives for one command.
+class ReplicatedCatalog::ControlCommands {
+ public:
+  ControlCommands(ReplicatedCatalog& catalog, Changes& changes) : catalog_(catalog), changes_(changes) {}
+
+  CheckError execute(const UpdateQueue& command);
+  CheckError execute(const SetPaused& command);
+
+ private:
+  // Null if there is no such queue, or clients cannot name it.
+  const QueueDefinition* find(QueueId id) const;
+  // Gives the queue and all its partitions the arguments and controls of `next`.
+  void apply(const QueueDefinition& queue, const QueueDefinition& next);
+
+  ReplicatedCatalog& catalog_;
+  Changes& changes_;
+};
+
+}  // namespace warren::broker

@@ -1,0 +1,15 @@
+// Lists connections or channels over HTTP, building full rows only for those that the response contains.
+#pragma once
+
+#include "manage/core/request_step.hpp"
+#include "manage/http/api_request.hpp"
+
+namespace warren::manage {
+
+bool is_client_list(const ApiRequest& request);
+
+// Narrows `all`, which queries every connection or channel, to the path and the page of the request. The result has the
+// same form as that of counted_list_step(). Requires: is_client_list(request).
+RequestStep client_list_step(const ApiRequest& request, ShardQueryStep all);
+
+}  // namespace warren::manage

@@ -1,0 +1,17 @@
+// Lists vhosts or exchanges over HTTP, with the counters of all shards.
+#pragma once
+
+#include "manage/core/request_step.hpp"
+#include "manage/http/api_request.hpp"
+
+namespace warren::manage {
+
+// Whether the request lists vhosts or exchanges, and needs more than their names.
+bool is_counted_list(const ApiRequest& request);
+
+// The result is a list of rows. For a page in the order of names, it is an object with the numbers of the page and its
+// rows as "items". `arguments`: those of the route's operation. Requires: is_counted_list(request).
+RequestStep counted_list_step(const ApiRequest& request, JsonMap arguments, const SampleRanges& samples,
+                              const AdminContext& context);
+
+}  // namespace warren::manage

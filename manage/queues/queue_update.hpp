@@ -1,0 +1,18 @@
+// Runs update_queue: checks the change for every selected queue, predicts its effect, and only then proposes it.
+//
+// The result is a report. Besides "message" and "warnings", it has "dry_run" and "queues", a list of objects with:
+//
+//   name      of the queue
+//   changes   for each argument that changes, an object with "from" and "to"; null: the argument is absent
+//   loss      a sentence about the messages that the queue loses; empty: none
+#pragma once
+
+#include "manage/core/request_step.hpp"
+
+namespace warren::manage {
+
+// The handler of update_queue. If any selected queue refuses the change, the user may not configure it, or it would
+// lose messages without "accept_loss", the result is an error and no queue is changed.
+RequestStep update_queues(const JsonMap& arguments, const AdminContext& context);
+
+}  // namespace warren::manage
