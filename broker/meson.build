@@ -104,6 +104,7 @@ broker_sources = fifo_sources + files(
   'session/checks/placement.cpp',
   'session/checks/queue_defaults.cpp',
   'session/checks/route_targets.cpp',
+  'session/checks/string_arguments.cpp',
   'session/client_counts.cpp',
   'session/client_events.cpp',
   'session/closing.cpp',

@@ -50,7 +50,7 @@ bool needs_ownership(const broker::AddressedEvent& addressed) {
   return has_message(addressed) || std::holds_alternative<broker::PurgeReply>(addressed.event);
 }
 
-// Answers a basic.get that has waited too long for a majority as if the queue were empty. The queue already counts the
+// Refuses a basic.get that has waited too long for a majority. The queue already counts the
 // message as unacked, so it is sent as a delivery without a consumer, which the session returns to the queue. With
 // no-ack the message is removed already, and the reply keeps waiting.
 void take_back_message(broker::AddressedEvent& addressed, std::vector<broker::AddressedEvent>& events) {
@@ -61,6 +61,7 @@ void take_back_message(broker::AddressedEvent& addressed, std::vector<broker::Ad
                                                    .position = reply->position,
                                                    .channel = reply->channel,
                                                    .consumer = {}}});
+  reply->status = broker::RequestStatus::undeliverable;
 }
 
 // Whether the event of a queue with members must wait for a majority however long that takes: it has a message, or
@@ -459,6 +460,8 @@ void Replicator::propose_removals(Instant now, ReplicatorEffects& effects) {
     else if (!progress.join_proposed)
       progress.state = MirrorProgress::State::disconnected;
   }
+  // Nothing else may happen on an idle queue to release what has waited for a mirror that is disconnected now.
+  release_acked(effects);
   // release_stalled() does not cover a mirror whose node follows another generation. That node processes what it is
   // sent, so it does not count as stalled, but its mirror never acks.
   while (!pending_confirms_.empty() && pending_confirms_.front().since + wait_limit_ms_ <= now &&

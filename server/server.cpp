@@ -335,6 +335,7 @@ manage::ProcessStatus Server::process_status() const {
     if (const TlsServer* tls = tls_of(listener)) status.certificates.push_back(tls->expiries(listener));
   if (start_.file_import != FileImportState::done) status.waits_for = "the import of " + settings_.definitions_file;
   status.setting_notices = settings_.notices;
+  status.forces_boot = settings_.cluster.forces_boot;
   if (backup_scheduler_) status.backups = backup_scheduler_->status();
   status.time_s = std::time(nullptr);
   return status;

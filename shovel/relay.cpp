@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "amqp/properties.hpp"
 #include "broker/session/session_state.hpp"
 
 namespace warren::shovel {
@@ -16,6 +17,15 @@ constexpr Instant kLongestPauseWithCopies_ms = 60'000;
 
 std::size_t held_bytes(const Delivered& one) {
   return sizeof one + one.message->footprint_bytes() + one.new_properties.size();
+}
+
+// RabbitMQ's delayed exchange returns every message that it delays.
+bool is_delayed_by_rabbitmq(const Client& destination, std::string_view properties) {
+  amqp::PropertiesView view;
+  if (destination.server_property("information").starts_with("Warren") || !amqp::scan_properties(properties, view))
+    return false;
+  const std::optional<amqp::Value> delay = amqp::find_in_table(view.headers, "x-delay");
+  return delay && amqp::as_integer(*delay) > 0;
 }
 
 }  // namespace
@@ -166,7 +176,8 @@ void Relay::settle(Held held) {
   }
   if (!held.is_acked) ack(held.tag);
   bytes_ -= held_bytes(held);
-  ++(held.is_returned ? confirmed_.unroutable : confirmed_.routed);
+  const bool is_unroutable = held.is_returned && !is_delayed_by_rabbitmq(destination_, held.properties());
+  ++(is_unroutable ? confirmed_.unroutable : confirmed_.routed);
   window_ = std::min(window_ + 1, kWindowMax);
   pause_ms_ = kFirstPause_ms;
   if (!is_paused_ && parked_.empty()) refusal_ = {};

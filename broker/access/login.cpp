@@ -172,7 +172,7 @@ void Login::refuse() {
     reason.append(&attempt == attempts_.data() ? "" : "; ").append(attempt.reason);
   // An outage of one backend must not allow unlimited guesses at another one.
   result_ = {was_busy_ ? LoginResult::Status::busy : LoginResult::Status::refused, nullptr, std::move(reason),
-             !has_outage_ || was_password_refused_};
+             !has_outage_ || was_password_refused_, has_outage_};
 }
 
 void Login::explain(std::size_t index, const BackendReply& reply) {

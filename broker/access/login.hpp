@@ -59,6 +59,7 @@ struct LoginResult {
   PrincipalPtr user = {};   // null unless it is accepted
   std::string reason = {};  // for the operator, with that of each backend; the client must not learn it
   bool is_guess = false;    // it counts for LoginThrottle; a refusal that only an outage has caused does not
+  bool has_outage = false;  // a backend has failed, so the credentials may be right
 };
 
 // The entries of the chain are tried in order, and the first that accepts wins. When a backend is overdue, the next

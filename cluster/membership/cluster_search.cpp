@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
@@ -151,8 +152,9 @@ void ClusterSearch::on_join_response(const std::string& seed, const std::string&
 // A cluster rejects a join during another membership change, and until it notices the end of this node's last process.
 void ClusterSearch::on_rejected(const std::string& seed, const std::string& why, Instant now,
                                 ClusterSearchEffects& effects) {
-  if (rejected_since_ == kNever) rejected_since_ = now;
-  if (now >= rejected_since_ + kRejectedMax_ms) effects.error = why;
+  // A stopped broker is awaited for as long as one that is down.
+  rejected_since_ = why == kNotServing ? kNever : std::min(rejected_since_, now);
+  if (rejected_since_ <= now - kRejectedMax_ms) effects.error = why;
   formation_.on_failure(seed, {why}, now);
 }
 

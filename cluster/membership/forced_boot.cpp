@@ -12,8 +12,9 @@ void ForcedBoot::step(const MembershipView& view, Instant now, ForcedBootEffects
   if (effects.is_finished) return;
   if (must_force(view, now, effects.log)) {
     has_forced_ = effects.force_recovery = true;
+    const std::string cause = wait_ms_ == kWaitAtEveryStart_ms ? "RABBITMQ_FORCE_BOOT" : "force_boot";
     effects.log.push_back(
-        {"controller: starting without the other nodes, as requested with force_boot", LogLevel::warning});
+        {"controller: starting without the other nodes, as requested with " + cause, LogLevel::warning});
   }
   const bool has_found_cluster = view.controller().status().leader && view.is_app_running();
   if (!has_forced_ && !has_found_cluster) return;

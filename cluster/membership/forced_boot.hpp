@@ -35,6 +35,8 @@ class ForcedBoot {
 
   // Call this a few times a second, until it reports `is_finished`.
   void step(const MembershipView& view, Instant now, ForcedBootEffects& effects);
+  // Whether another node has prevented the forced recovery at least once.
+  bool is_refused() const { return has_logged_refusal_; }
 
  private:
   bool must_force(const MembershipView& view, Instant now, LogLines& log);

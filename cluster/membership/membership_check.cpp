@@ -64,10 +64,11 @@ std::vector<std::string> MembershipCheck::seeds_elsewhere(const MembershipView& 
   return found;
 }
 
-void MembershipCheck::step(const MembershipView& view, Instant now, MembershipCheckEffects& effects) {
+void MembershipCheck::step(const MembershipView& view, Instant now, MembershipCheckEffects& effects,
+                           bool is_boot_forced) {
   const std::string no_majority = view.no_majority();
   // A decommissioned node has lost its peers on purpose.
-  if (!view.controller().is_decommissioning()) report_majority(view, no_majority, now, effects);
+  if (!view.controller().is_decommissioning() && !is_boot_forced) report_majority(view, no_majority, now, effects);
   ++steps_;
   steps_without_leader_ = view.controller().status().leader ? 0 : steps_without_leader_ + 1;
   // The peers of a node that has joined the losing side of a split stay reachable, but no leader contacts it any more.

@@ -34,7 +34,8 @@ class MembershipCheck {
 
   // Replaces the seeds; call it when DNS returns different addresses.
   void set_seeds(std::vector<std::string> seeds);
-  void step(const MembershipView& view, Instant now, MembershipCheckEffects& effects);
+  // `is_boot_forced`: a ForcedBoot is about to end the wait for a majority, so that is no error.
+  void step(const MembershipView& view, Instant now, MembershipCheckEffects& effects, bool is_boot_forced = false);
   void on_result(const RpcResult& result, const MembershipView& view, MembershipCheckEffects& effects);
   // The majority has been unreachable for longer than a forced recovery takes.
   bool has_lost_majority(Instant now) const { return majority_.is_lost(now); }

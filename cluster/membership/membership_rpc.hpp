@@ -33,6 +33,9 @@ struct JoinRequest {
     visit.number(5, self.feature_level);
   }
 };
+// The JoinResponse::error of a node that is not serving, in RabbitMQ's words.
+inline constexpr std::string_view kNotServing = "mnesia_not_running";
+
 struct JoinResponse {
   static constexpr RpcTag kTag = RpcTag::join_response;
   std::string error;  // empty: the node is a member now

@@ -62,7 +62,7 @@ std::optional<AdminRequest> MembershipService::on(std::uint64_t rpc_id, const Jo
     return reply(rpc_id, answer);
   }
   if (!serves) {
-    answer.error = "mnesia_not_running";
+    answer.error = kNotServing;
     return reply(rpc_id, answer);
   }
   const AdminRequestId number = next();

@@ -63,7 +63,7 @@ constexpr Column<VhostListing> kVhostColumns[] = {
     {api_only(integer_column("recv_oct")), {}},
     {api_only(integer_column("send_oct")), {}},
     {api_only(object_column("message_stats")), {}},
-    {api_only(integer_column("memory_charged")), {}},
+    {integer_column("memory_charged"), {}},
 };
 
 JsonMap permission_cells(std::string_view first, std::string_view name,

@@ -1,6 +1,8 @@
 // Operations on vhosts.
 #include <fmt/core.h>
 
+#include <algorithm>
+#include <map>
 #include <utility>
 
 #include "base/limits.hpp"
@@ -116,13 +118,27 @@ RequestStep start_vhost(const JsonMap& arguments, const AdminContext& context) {
   return AdminResult(JsonValue());
 }
 
+constexpr std::string_view kMemoryCharged = "memory_charged";
+
+// `counts`: the rows of QueryKind::vhost_counts, if the columns need them.
+RequestStep list_counted_vhosts(const Rows& counts, const JsonMap& arguments, const AdminContext& context) {
+  std::map<std::string, std::int64_t> charged;
+  for (const Row& row : counts) charged[row.sort_key] += integer_of(row.cells, kMemoryCharged).value_or(0);
+  return list_by_vhost(context, [columns = columns_in(arguments), charged = std::move(charged)](
+                                    const broker::Catalog& catalog, const broker::VhostDefinition& vhost) {
+    JsonMap cells = vhost_cells(catalog, vhost, columns);
+    if (const auto found = charged.find(vhost.name); found != charged.end()) cells[kMemoryCharged] = found->second;
+    JsonList rows;
+    rows.emplace_back(std::move(cells));
+    return rows;
+  });
+}
+
 RequestStep list_vhosts(const JsonMap& arguments, const AdminContext& context) {
-  return list_by_vhost(
-      context, [columns = columns_in(arguments)](const broker::Catalog& catalog, const broker::VhostDefinition& vhost) {
-        JsonList rows;
-        rows.emplace_back(vhost_cells(catalog, vhost, columns));
-        return rows;
-      });
+  if (std::ranges::count(columns_in(arguments), kMemoryCharged) == 0)
+    return list_counted_vhosts({}, arguments, context);
+  return ShardQueryStep{
+      .query = {QueryKind::vhost_counts, {}, {}}, .next_step = list_counted_vhosts, .arguments = arguments};
 }
 
 const std::initializer_list<Option> kVhostMetadata = {

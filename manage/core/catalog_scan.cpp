@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "manage/core/columns.hpp"
+#include "manage/core/errors.hpp"
 #include "manage/protocol/limits.hpp"
 
 namespace warren::manage {
@@ -127,7 +128,8 @@ RequestStep list_in_vhosts(const JsonMap& arguments, const AdminContext& context
                            RowsOf<broker::VhostDefinition> rows_of) {
   if (!flag_of(arguments, "global")) {
     const broker::VhostDefinition* vhost = context.catalog.find_vhost(vhost_in(arguments));
-    return AdminResult(vhost == nullptr ? JsonList() : rows_of(context.catalog, *vhost));
+    if (vhost == nullptr) return AdminResult(no_such_vhost(vhost_in(arguments)));
+    return AdminResult(rows_of(context.catalog, *vhost));
   }
   return list_by_vhost(
       context, [rows_of = std::move(rows_of)](const broker::Catalog& catalog, const broker::VhostDefinition& vhost) {

@@ -152,6 +152,8 @@ bool global_parameter_exists(const JsonMap& path, const broker::Catalog& catalog
 
 RequestStep clear_global_parameter(const JsonMap& arguments, const AdminContext& context) {
   if (!may_change_global_parameter(arguments, context)) return not_administrator();
+  if (text_of(arguments, "name") == names::kClusterName && !context.catalog.cluster_name().empty())
+    return propose(broker::SetClusterName{});
   return propose_clear(context.catalog.parameters(VhostId()), {{}, {}, text_in(arguments, "name")});
 }
 

@@ -14,13 +14,22 @@
 namespace warren::manage {
 namespace {
 
+constexpr std::size_t kNamedQueuesMax = 5;
+
+void name_at_risk(const broker::Catalog& catalog, const broker::QueueDefinition& queue, NodeQueues& held) {
+  if (held.at_risk.size() < kNamedQueuesMax) held.at_risk.push_back(queue_phrase(catalog, queue));
+}
+
 void count_members(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
                    std::map<NodeId, NodeQueues>& all) {
   NodeQueues& owner = all[queue.owner];
   ++(is_quorum_critical(catalog, queue, queue.owner) ? owner.paused : owner.failing_over);
+  if (is_quorum_critical(catalog, queue, queue.owner)) name_at_risk(catalog, queue, owner);
   for (const NodeId node : queue.mirrors) {
     ++all[node].members;
-    all[node].needed_members += is_quorum_critical(catalog, queue, node);
+    if (!is_quorum_critical(catalog, queue, node)) continue;
+    ++all[node].needed_members;
+    name_at_risk(catalog, queue, all[node]);
   }
 }
 
@@ -45,6 +54,7 @@ void count_queue(const broker::Catalog& catalog, const broker::QueueDefinition& 
     ++owner.truncated;
   else
     ++(queue.survives_restart() ? owner.unavailable : owner.deleted);
+  if (queue.in_sync.empty()) name_at_risk(catalog, queue, owner);
   if (queue.in_sync.size() == 1) ++all[queue.in_sync.front()].only_mirrors;
 }
 
@@ -85,6 +95,7 @@ StopEffects effects_of_stop(const MemberStatus& member, const NodeQueues& held, 
   add(false, held.unavailable, "will be unavailable until the node is back, and will keep only persistent messages");
   add(false, held.paused + held.needed_members, "will lack a majority of in-sync replicas and become unavailable");
   add(false, held.deleted, "will be deleted (transient or exclusive)");
+  if (!held.at_risk.empty()) effects.add(false, fmt::format("This includes {}.", fmt::join(held.at_risk, ", ")));
   add(true, held.failing_over,
       why == nullptr ? "will fail over to an in-sync mirror" : "may be unavailable despite an in-sync mirror");
   add(true, held.only_mirrors, "will have no in-sync mirror");

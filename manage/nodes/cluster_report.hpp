@@ -2,7 +2,9 @@
 #pragma once
 
 #include <map>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "broker/catalog/catalog.hpp"
 #include "manage/protocol/status.hpp"
@@ -25,6 +27,9 @@ struct NodeQueues {
   std::size_t only_mirrors = 0;    // no other mirror of their queues is in sync
   std::size_t needed_members = 0;  // mirrors without which their queues have no majority
   std::size_t last_copies = 0;     // unmerged copies that may have messages which damage has taken from their queues
+
+  // The first few of the queues that make the node unsafe to stop, as queue_phrase() names them.
+  std::vector<std::string> at_risk;
 
   std::size_t queues() const { return failing_over + truncated + unavailable + deleted + paused; }
 };

@@ -126,6 +126,13 @@ void examine_stalls(const ProcessStatus& process, const NodeProblems& problems) 
 
 // One problem names all settings, so that the limit per rule hides none.
 void examine_settings(const ProcessStatus& process, const NodeProblems& problems) {
+  if (process.forces_boot)
+    problems.add("force_boot_set", Severity::warning, [&] {
+      return Problem{fmt::format("Node {} has RABBITMQ_FORCE_BOOT set. If it restarts while it is cut off, it starts "
+                                 "alone, which causes a split brain.",
+                                 process.node),
+                     {{"Remove the variable before the node's next start."}}};
+    });
   if (process.setting_notices.empty()) return;
   problems.add("setting_without_effect", Severity::notice, [&] {
     return Problem{fmt::format("Node {} has settings that have no effect: {}.", process.node,

@@ -23,7 +23,8 @@ struct FaultRule {
 
 constexpr FaultRule kFaultRules[] = {
     {LastingFault::data_damaged, "data_damaged", Severity::warning,
-     "Check the disk. Definitions and replicated queues are repaired from other nodes; republish any messages missing "
+     "Check the disk, unless the replica is outdated after a split brain. Definitions and replicated queues are "
+     "repaired from other nodes; republish any messages missing "
      "from this node's other queues. This finding clears after a day.",
      nullptr},
     {LastingFault::copies_lost, "copies_lost", Severity::warning,

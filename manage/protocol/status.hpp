@@ -193,6 +193,7 @@ struct ProcessStatus {
   std::string waits_for = {};  // why the node does not serve clients yet; empty: it does
   bool is_joining = false;     // see cluster::MembershipView
   bool paused = false;         // by pause-minority
+  bool forces_boot = false;    // RABBITMQ_FORCE_BOOT is set
   bool draining = false;
   std::string data_directory;
   std::string config_file;  // empty: none
@@ -200,6 +201,7 @@ struct ProcessStatus {
   std::vector<std::string> alarms;
   std::uint64_t memory_used_bytes = 0;      // by messages
   std::uint64_t memory_resident_bytes = 0;  // of the process; the memory alarm compares it with the limit
+  std::uint64_t memory_mapped_bytes = 0;    // the part of that which is the binary, libraries and mapped files
   std::uint64_t memory_limit_bytes = 0;
   std::uint64_t disk_free_bytes = 0;
   std::uint64_t disk_free_limit_bytes = 0;

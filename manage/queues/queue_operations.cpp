@@ -24,11 +24,13 @@ RequestStep list_queues(const JsonMap& arguments, const AdminContext& context) {
   return list_down_queues(query, {}, context);
 }
 
-// Queues of running nodes that are missing among the rows.
-RequestStep unresponsive_queues(Rows rows, const JsonMap& arguments, const AdminContext& context) {
+// Queues of running nodes that are missing among the rows. `newest`: the last queue that existed when the shards were
+// asked, which can be seconds ago if a node is unresponsive.
+RequestStep unresponsive_queues(Rows rows, QueueId newest, const JsonMap& arguments, const AdminContext& context) {
   const ShardQuery query{QueryKind::queues, vhost_in(arguments), columns_in(arguments)};
   const broker::NodeDefinition* self = context.catalog.find_node(context.node);
   CatalogScan scan{queues_in(context.catalog, query.vhost)};
+  std::erase_if(scan.queues, [newest](QueueId id) { return id > newest; });
   scan.on_queue = [query, responsive = std::make_shared<Rows>(std::move(rows)), local = flag_of(arguments, "local"),
                    here = self == nullptr ? NodeId() : self->id](
                       CatalogScan& missing, const broker::QueueDefinition& queue, const AdminContext& now) {
@@ -40,10 +42,13 @@ RequestStep unresponsive_queues(Rows rows, const JsonMap& arguments, const Admin
   return run_scan(std::move(scan), context);
 }
 
-RequestStep list_unresponsive_queues(const JsonMap& arguments, const AdminContext&) {
+RequestStep list_unresponsive_queues(const JsonMap& arguments, const AdminContext& context) {
   ShardQueryStep step{{QueryKind::queues, vhost_in(arguments), {}}};
   step.local_only = flag_of(arguments, "local");
-  step.next_step = unresponsive_queues;
+  step.next_step = [newest = context.catalog.counters().queue](Rows rows, const JsonMap& given,
+                                                               const AdminContext& now) {
+    return unresponsive_queues(std::move(rows), newest, given, now);
+  };
   step.arguments = arguments;
   return step;
 }

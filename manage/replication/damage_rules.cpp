@@ -23,7 +23,8 @@ void find_damage_problems(const ProcessStatus& process, ProblemList& all) {
     problems.add("damage_repaired", Severity::notice, [&] {
       return Problem{fmt::format("Node {} has repaired {} message chunks and {} queue replicas from other nodes.",
                                  process.node, counts.repaired_chunks, counts.repaired_copies),
-                     {{"Check the disk. This finding clears when the node restarts."}}};
+                     {{"Check the disk, unless this node has lost a split brain, which also causes such repairs. This "
+                       "finding clears when the node restarts."}}};
     });
 }
 
@@ -32,7 +33,7 @@ void find_copy_problems(const broker::Catalog& catalog, const broker::QueueDefin
   if (is_damaged)
     NodeProblems(node, problems).add("copy_damaged", Severity::warning, [&] {
       Problem problem{
-          fmt::format("has a damaged replica on {}.", node),
+          fmt::format("has a replica on {} that is damaged, or outdated after a split brain.", node),
           {{"Start the nodes that hold the other replicas, and keep them running until this replica has caught up."}}};
       if (!queue.has_members())
         problem.remedies.push_back({"If the policy sets ha-sync-mode to manual, run sync_queue."});

@@ -464,7 +464,7 @@ void NodeAdmin::schedule_check() {
     if (error) return;
     if (identity_.is_provisional && !view().is_clustered()) dns_seeds_.refresh(read_clocks().instant_ms);
     cluster::MembershipCheckEffects effects;
-    membership_check_.step(view(), read_clocks().instant_ms, effects);
+    membership_check_.step(view(), read_clocks().instant_ms, effects, forced_boot_ && !forced_boot_->is_refused());
     apply_effects(std::move(effects));
     step(cluster::CheckWaiting{read_clocks().instant_ms});
     stop_if_second_process(read_clocks().instant_ms);

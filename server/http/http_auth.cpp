@@ -146,7 +146,8 @@ HttpLogin HttpLogins::conclude(const Running& running) {
   // Each category has its own limit of lines, so guesses do not displace the lines about changes.
   log({fmt::format("HTTP access denied: {}, from {}", result.reason, credentials.address), LogLevel::warning,
        LogCategory::connection});
-  return {running.was_delayed ? HttpAuth::throttled : HttpAuth::unknown};
+  if (running.was_delayed) return {HttpAuth::throttled};
+  return {result.has_outage ? HttpAuth::undecided : HttpAuth::unknown};
 }
 
 }  // namespace warren::server

@@ -26,6 +26,7 @@ enum class HttpAuth : std::uint8_t {
   delayed,    // not checked after too many failed logins: try again after LoginThrottle::kDelay_ms
   throttled,  // a delayed login has failed
   busy,       // not checked: too many requests wait for a backend
+  undecided,  // no backend has accepted the login, but one has failed
   refused,    // see ApiRequest::refusal
 };
 

@@ -38,6 +38,8 @@ nacos::HttpReply foreign_host() { return {403, {"the Host header is not listed i
 nacos::HttpReply login_refusal(HttpAuth login) {
   if (login == HttpAuth::not_local) return {403, {"this user can only log in via localhost"}};
   if (login == HttpAuth::busy) return {503, {"too many passwords are waiting to be verified; try again"}};
+  if (login == HttpAuth::undecided)
+    return {503, {"the login cannot be verified, because an authentication backend is unavailable; try again"}};
   return {403, {"user not found! The username or password is incorrect"}};
 }
 

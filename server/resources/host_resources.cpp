@@ -64,6 +64,14 @@ std::uint64_t cgroup_limit(std::istream& groups, const std::string& mount, const
   return least;
 }
 
+// Returns a column of /proc/self/statm, counted from 0.
+std::uint64_t statm_bytes(int column) {
+  std::ifstream file("/proc/self/statm");
+  std::uint64_t pages = 0;
+  for (int read = 0; read <= column; ++read) file >> pages;
+  return pages * page_bytes();
+}
+
 }  // namespace
 
 std::uint64_t memory_total_bytes() {
@@ -97,13 +105,9 @@ std::uint64_t cgroup_cores_limit(std::istream& groups, const std::string& mount)
   return cgroup_limit(groups, mount, "cpu", version_1, version_2);
 }
 
-std::uint64_t memory_resident_bytes() {
-  std::ifstream file("/proc/self/statm");
-  std::uint64_t size = 0;
-  std::uint64_t resident = 0;
-  file >> size >> resident;
-  return resident * page_bytes();
-}
+std::uint64_t memory_resident_bytes() { return statm_bytes(1); }
+
+std::uint64_t memory_mapped_bytes() { return statm_bytes(2); }
 
 std::uint64_t disk_free_bytes(const std::string& folder) {
   std::error_code error;

@@ -21,6 +21,8 @@ std::uint64_t cgroup_memory_limit_bytes(std::istream& groups, const std::string&
 std::uint64_t cgroup_cores_limit(std::istream& groups, const std::string& mount);
 
 std::uint64_t memory_resident_bytes();
+// The part of the resident memory that files back.
+std::uint64_t memory_mapped_bytes();
 
 // Returns the space available to the process on the file system of the directory, or 0 on error.
 std::uint64_t disk_free_bytes(const std::string& folder);

@@ -143,6 +143,7 @@ std::uint64_t ResourceMonitor::available_disk_bytes() const {
 void ResourceMonitor::describe(manage::ProcessStatus& status) const {
   status.memory_used_bytes = live_bytes();
   status.memory_resident_bytes = memory_resident_bytes();
+  status.memory_mapped_bytes = memory_mapped_bytes();
   status.memory_limit_bytes = memory_limit_bytes_;
   status.disk_free_limit_bytes = disk_limit_bytes_;
   status.disk_free_bytes = available_disk_bytes();

@@ -28,7 +28,8 @@ void log_win(const broker::Catalog& catalog, const broker::QueueDefinition& queu
                     queue.retained->has_protected() ? " until the absent member returns" : ""));
   if (outcome == Outcome::won_with_damage) {
     add(
-        fmt::format("continuing with a damaged replica, because no other replica is as recent; messages added from "
+        fmt::format("continuing with a replica that is damaged or outdated, because no other replica is as recent; "
+                    "messages added from "
                     "other replicas: {}",
                     merged_count));
     log.back().fault = LastingFault::data_damaged;

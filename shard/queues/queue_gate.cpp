@@ -152,10 +152,6 @@ bool QueueGate::refuse(broker::AddressedCommand& addressed, QueuePhase phase, Ga
                         ? "the queue is suspended, and can only be deleted without if-unused or if-empty"
                         : "cannot check if-unused or if-empty while a majority of the queue's replicas is unavailable";
     effects.events.push_back({request->session, std::move(reply)});
-  } else if (const auto* get = std::get_if<broker::Get>(&addressed.command);
-             get != nullptr && !is_deleting && phase != QueuePhase::suspended) {
-    effects.events.push_back(
-        {get->session, broker::GetReply{.message = {}, .queue = addressed.to, .channel = get->channel}});
   } else {
     broker::reply_undeliverable(addressed.to, addressed.command, effects.events);
   }

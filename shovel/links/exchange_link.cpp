@@ -17,6 +17,9 @@ namespace warren::shovel {
 namespace {
 
 constexpr std::size_t kUnansweredBindsMax = 64;
+// Deleting the upstream's exchange removes the link's bindings without notice, so the link repeats them.
+constexpr Instant kRepeatEach_ms = 30'000;
+constexpr Instant kRepeatPausePerBinding_ms = 20;
 constexpr std::string_view kUpstreamExchangeType = "x-federation-upstream";
 
 class ExchangeLink final : public Link {
@@ -118,6 +121,7 @@ class ExchangeLink final : public Link {
                                                source().uri().vhost, upstream_.max_hops},
                         vhost(), environment().binding_bytes);
       is_filling_ = is_outdated_ = true;
+      repeat_at_ = now() + kRepeatEach_ms;
     });
   }
 
@@ -152,7 +156,17 @@ class ExchangeLink final : public Link {
         else
           set_running();
       });
-    return kNever;
+    if (repeat_at_ <= now()) repeat_bindings();
+    return repeat_at_;
+  }
+
+  // A missing exchange is left to whoever has deleted it, because it may return with another type.
+  void repeat_bindings() {
+    repeat_at_ = now() + kRepeatEach_ms + kRepeatPausePerBinding_ms * static_cast<Instant>(bindings_->size());
+    if (unanswered_ != 0 || source().has_calls()) return;
+    probe(plan().key.source, [this](bool exists) {
+      if (exists && bindings_) bindings_->repeat();
+    });
   }
 
   template <class Method>
@@ -193,6 +207,7 @@ class ExchangeLink final : public Link {
   std::size_t side_ = 0;                      // of the internal exchange that gets the bindings
   std::optional<UpstreamBindings> bindings_;  // none until it exists
   std::size_t unanswered_ = 0;
+  Instant repeat_at_ = kNever;
   bool is_outdated_ = false;   // bindings_ must be updated
   bool is_filling_ = false;    // the other side is not deleted yet
   bool may_be_stale_ = false;  // this side is from a former connection

@@ -83,11 +83,20 @@ void UpstreamBindings::remove(Counts::iterator wanted) {
 std::optional<UpstreamBindings::Change> UpstreamBindings::take_change() {
   const bool binds = !to_bind_.empty();
   std::set<Distinct>& changes = binds ? to_bind_ : to_unbind_;
-  if (changes.empty()) return std::nullopt;
+  if (changes.empty()) return take_repeated();
   auto taken = changes.extract(changes.begin());
   if (!binds) distinct_bytes_ -= bytes_of(taken.value());
   update_share();
   return Change{binds, std::move(taken.value().first), *amqp::decode_table(taken.value().second)};
+}
+
+std::optional<UpstreamBindings::Change> UpstreamBindings::take_repeated() {
+  auto found = next_repeated_ ? counts_.lower_bound(*next_repeated_) : counts_.end();
+  next_repeated_.reset();
+  if (found == counts_.end()) return std::nullopt;
+  Change change{true, found->first.first, *amqp::decode_table(found->first.second)};
+  if (++found != counts_.end()) next_repeated_ = found->first;
+  return change;
 }
 
 }  // namespace warren::shovel

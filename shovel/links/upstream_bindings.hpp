@@ -38,6 +38,9 @@ class UpstreamBindings {
   bool update(const broker::Exchange& exchange);
   // None: the upstream has been given all that was read.
   std::optional<Change> take_change();
+  // Gives the upstream all bindings again.
+  void repeat() { next_repeated_.emplace(); }
+  std::size_t size() const { return counts_.size(); }
 
  private:
   using Distinct = std::pair<std::string, std::string>;  // key and encoded arguments
@@ -49,6 +52,7 @@ class UpstreamBindings {
 
   Counts::iterator add(const broker::BindingDefinition& binding);
   void remove(Counts::iterator wanted);
+  std::optional<Change> take_repeated();
   void update_share();
 
   Path path_;
@@ -60,6 +64,7 @@ class UpstreamBindings {
   Counts counts_;                   // of the known bindings; none is zero
   std::set<Distinct> to_bind_;
   std::set<Distinct> to_unbind_;
+  std::optional<Distinct> next_repeated_;  // the entries of counts_ from this one on are still to be repeated
 };
 
 }  // namespace warren::shovel

@@ -202,7 +202,6 @@ TEST_CASE_FIXTURE(TwoMirrors, "a mirror is proposed as in sync only when it has 
     advance(5000);
     CHECK(proposals.empty());
     CHECK(progress(kSlow).state == State::disconnected);
-    end_batch();
     CHECK(count_events<broker::PublishConfirmed>() == 2);
   }
 }

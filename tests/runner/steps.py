@@ -23,7 +23,7 @@ CONFORMANCE_JOBS = 6
 # If CI is set, pytest explains a failed comparison with a complete diff, which takes minutes for long lists of messages.
 PYTEST = f"env -u CI {sys.executable} -m pytest -p tests.runner.outcomes -q -rN"
 SHOVELS_REFERENCE = "tests/scenarios/shovels/test_reference_rabbitmq.py"  # needs RabbitMQ 3.13 and 4, which only --all installs
-DIFFERENTIAL = "tests/differential/test_differences.py tests/differential/ctl/test_sequences.py"
+DIFFERENTIAL = "tests/differential/test_differences.py tests/differential/test_tooling.py tests/differential/ctl/test_sequences.py"
 KEYCLOAK = "tests/scenarios/logins/test_keycloak.py"
 OPENAPI_TOOLS = "tests/clients/test_openapi_tools.py"
 MEMORY_LIMIT = "tests/scenarios/bounds/test_memory_limit.py"  # writes about 25 GB

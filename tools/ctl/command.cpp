@@ -61,6 +61,14 @@ std::string error_text(const manage::AdminError& failure) {
   return queues == nullptr || queues->empty() ? text : text + lost_queues_text(*queues);
 }
 
+// As in RabbitMQ 3.13, these commands succeed if their user or vhost does not exist, so that scripts can repeat them.
+bool is_already_gone(std::string_view command, const AdminError& failure) {
+  constexpr std::string_view kRemovals[] = {"delete_user", "clear_permissions", "clear_topic_permissions",
+                                            "close_all_user_connections", "trace_off"};
+  return std::ranges::count(kRemovals, command) != 0 &&
+         (failure.kind == "no_such_user" || failure.kind == "no_such_vhost");
+}
+
 }  // namespace
 
 CommandRun::CommandRun(const Invocation& invocation, NodeClient& client, const ToolEnvironment& environment)
@@ -130,6 +138,10 @@ int CommandRun::request_and_print(JsonMap arguments) {
     // AMQP has the same code for a queue whose node is down.
     if (is("delete_queue") && failure.kind == "not_found" && failure.message.find("home node") == std::string::npos)
       failure = {"Queue not found", manage::kUsage, "not_found", {}};
+    if (is_already_gone(invocation_.operation->name, failure)) {
+      environment_.err(fmt::format("Warning: {}\n", failure.message));
+      return manage::kOk;
+    }
     return print_error(failure);
   }
   print_warnings(**answer);

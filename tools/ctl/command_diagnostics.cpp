@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <functional>
 
 #include "base/text/utf8.hpp"
 #include "tools/ctl/command.hpp"
@@ -32,14 +33,17 @@ bool is_needed_for_majority(const JsonMap& cluster) {
 std::string memory_lines(const JsonMap& status, std::string_view unit) {
   const JsonMap& memory = map_of(status, "memory");
   const std::int64_t total = std::max<std::int64_t>(1, integer_of(memory, "rss").value_or(0));
-  const std::int64_t allocated = std::min(total, integer_of(memory, "total").value_or(0));
-  const auto line = [&](std::string_view component, std::int64_t bytes) {
-    return fmt::format("{}: {} ({:.2f}%)\n", component, size_text(bytes, unit),
-                       100.0 * static_cast<double>(bytes) / static_cast<double>(total));
-  };
-  const std::string in_use = line("definitions_clients_and_messages", allocated);
-  const std::string other = line("program_and_unused", total - allocated);
-  return allocated > total - allocated ? in_use + other : other + in_use;
+  const std::int64_t messages = std::min(total, integer_of(memory, "messages").value_or(0));
+  const std::int64_t mapped = std::min(total - messages, integer_of(memory, "mapped_files").value_or(0));
+  std::pair<std::int64_t, std::string_view> parts[] = {{messages, "messages"},
+                                                       {mapped, "code_and_mapped_files"},
+                                                       {total - messages - mapped, "definitions_clients_and_unused"}};
+  std::ranges::sort(parts, std::greater());
+  std::string lines;
+  for (const auto& [bytes, component] : parts)
+    lines += fmt::format("{}: {} ({:.2f}%)\n", component, size_text(bytes, unit),
+                         100.0 * static_cast<double>(bytes) / static_cast<double>(total));
+  return lines;
 }
 
 }  // namespace

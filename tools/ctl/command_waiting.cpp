@@ -167,7 +167,9 @@ int CommandRun::await_check(const char* check, std::string_view kind, std::strin
     if (*answer) return manage::kOk;
     if (answer->error().kind != kind) return print_error(answer->error());
     client_.pause_ms(kPollInterval_ms);
-    if (is_timed_out()) return print_error(fmt::format("Error:\ntime is up, {}", late), manage::kUnavailable);
+    if (is_timed_out())
+      return print_error(fmt::format("Error:\ntime is up, {}\n{}", late, answer->error().message),
+                         manage::kUnavailable);
   }
 }
 

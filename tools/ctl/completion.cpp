@@ -5,11 +5,12 @@
 namespace warren::ctl {
 namespace {
 
-// The line may have a password, so it is no argument of a process. Names of objects are never evaluated.
+// The line may have a password, so it is no argument of a process. Names of objects are never evaluated. The
+// tool's own timeout does not cover DNS lookups.
 constexpr std::string_view kBashScript =
     R"script(# Completion for warrenctl and the names of RabbitMQ's tools. Load it with: source <(warrenctl completion bash)
 _warrenctl() {
-  local line=${COMP_LINE:0:COMP_POINT} kept= quote= at char word
+  local line=${COMP_LINE:0:COMP_POINT} kept= quote= at char word special=$'["\'`$!\\\\]'
   # Finds the last word, and the quote that is open at its end.
   for ((at = 0; at < ${#line}; ++at)); do
     char=${line:at:1}
@@ -25,12 +26,16 @@ _warrenctl() {
   COMPREPLY=()
   while IFS= read -r word; do
     if [[ $quote ]]; then
-      [[ $kept != "$quote" || $word == *[\'\"\`\\\$\!]* ]] || COMPREPLY+=("$word")
+      [[ $word == "${kept%"$quote"}"* ]] || continue
+      word=${word#"${kept%"$quote"}"}
+      # Escapes each special character outside the quotes. Readline would merge a quote at either end with its own.
+      [[ $word != $special* && $word != *$special ]] || continue
+      COMPREPLY+=("$(sed "s/$special/$quote\\\\&$quote/g" <<<"$word")")
     else
       printf -v word %q "$word"
       [[ $word != "$kept"* ]] || COMPREPLY+=("${word#"$kept"}")
     fi
-  done < <(printf %s "$line" | "$1" autocomplete --line 2>/dev/null)
+  done < <(printf %s "$line" | timeout 5 "$1" autocomplete --line 2>/dev/null)
 }
 complete -o default -F _warrenctl warrenctl rabbitmqctl rabbitmq-{diagnostics,plugins,queues,streams,upgrade}
 )script";
@@ -41,7 +46,7 @@ constexpr std::string_view kZshScript =
 _warrenctl() {
   local line="${words[1,CURRENT-1]} $PREFIX"
   local -a found
-  found=(${(f)"$(print -rn -- "$line" | "${(Q)words[1]}" autocomplete --line 2>/dev/null)"})
+  found=(${(f)"$(print -rn -- "$line" | timeout 5 "${(Q)words[1]}" autocomplete --line 2>/dev/null)"})
   if (($#found)); then compadd -a found; else _files; fi
 }
 if [[ $funcstack[1] == _warrenctl ]]; then
@@ -55,7 +60,7 @@ constexpr std::string_view kFishScript =
     R"script(# Completion for warrenctl and the names of RabbitMQ's tools. Load it with: warrenctl completion fish | source
 function __warrenctl_complete
     set -l words (commandline -opc)
-    set -l found (commandline -pc | $words[1] autocomplete --line 2>/dev/null)
+    set -l found (commandline -pc | timeout 5 $words[1] autocomplete --line 2>/dev/null)
     if set -q found[1]
         printf '%s\n' $found
     else

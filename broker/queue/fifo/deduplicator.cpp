@@ -55,11 +55,13 @@ std::optional<KeyDigest> digest_of_value(std::string_view prefix, std::uint64_t 
 
 }  // namespace
 
-void Deduplicator::apply_settings(const DeduplicationSettings& settings) {
+void Deduplicator::apply_settings(const DeduplicationSettings& settings, Position next_position) {
   settings_ = settings;
   const std::string_view mode = settings.has_window() ? "/window/" : "/queue/";
   const Sha256 hash = sha256({std::to_string(settings.scope), mode, settings.header.value_or("")});
-  prefix_.assign(hash.begin(), hash.begin() + kPrefixBytes);
+  std::string prefix(hash.begin(), hash.begin() + kPrefixBytes);
+  if (prefix != prefix_) outdated_end_ = next_position;
+  prefix_ = std::move(prefix);
 }
 
 std::optional<KeyDigest> Deduplicator::digest_of(const Message& message) const {
@@ -96,7 +98,7 @@ Deduplicator::Verdict Deduplicator::check(const Enqueue& publish, KeyTable* keys
   if (!digest) return {};
   const DeduplicationKey* original =
       is_moved || keys == nullptr ? nullptr : keys->find(*digest, traits.persistent, window_start(now));
-  if (original != nullptr &&
+  if (original != nullptr && original->position >= outdated_end_ &&
       (original->has_window || !(awaits_claims || may_succeed(*original, publish, unacked, now)))) {
     ++duplicates_;
     return {.is_duplicate = true};
@@ -108,8 +110,9 @@ Deduplicator::Verdict Deduplicator::check(const Enqueue& publish, KeyTable* keys
 
 void Deduplicator::trim(KeyTable& keys, const Now& now) const {
   const auto keys_max = static_cast<std::size_t>(settings_.keys_max.value_or(INT64_MAX));
-  while (!keys.empty() && (keys.size() > keys_max || keys.oldest().time <= window_start(now.instant_ms) ||
-                           keys.oldest().has_window != settings_.has_window()))
+  while (!keys.empty() &&
+         (keys.size() > keys_max || keys.oldest().time <= window_start(now.instant_ms) ||
+          keys.oldest().has_window != settings_.has_window() || keys.oldest().position < outdated_end_))
     keys.expire_oldest();
   if (keys.size() > limits::kDeduplicationKeysMax) keys.evict(keys.size() - limits::kDeduplicationKeysMax, now);
 }

@@ -17,10 +17,10 @@ namespace warren::broker {
 // The owner's deduplication rules. The keys themselves are part of the queue's contents, which outlive this object.
 class Deduplicator {
  public:
-  explicit Deduplicator(const DeduplicationSettings& settings) { apply_settings(settings); }
+  explicit Deduplicator(const DeduplicationSettings& settings) { apply_settings(settings, 0); }
 
-  // Existing keys stay valid if only the limits of the window change.
-  void apply_settings(const DeduplicationSettings& settings);
+  // Existing keys stay valid if only the limits of the window change. `next_position`: of the queue's next message.
+  void apply_settings(const DeduplicationSettings& settings, Position next_position);
 
   struct Verdict {
     bool is_duplicate = false;
@@ -35,7 +35,7 @@ class Deduplicator {
   bool is_new() const { return !doubtful_through_; }
   // Clients may have acknowledged the messages up to this position, although the queue has not received the acks.
   void doubt_acks(Position last) { doubtful_through_ = std::max(doubtful_through_.value_or(0), last); }
-  // Expires the keys that are outside the window, or that belong to the other mode.
+  // Expires the keys that are outside the window, or that belong to another mode or source.
   void trim(KeyTable& keys, const Now& now) const;
   // When trim() should be called again, or kNever.
   Instant deadline(const KeyTable& keys) const;
@@ -55,6 +55,7 @@ class Deduplicator {
   DeduplicationSettings settings_;
   // Hashed before each key, so that keys from another queue, mode or source never match.
   std::string prefix_;
+  Position outdated_end_ = 0;  // keys at lower positions precede the last change of the prefix
   std::optional<Position> doubtful_through_;
   std::uint64_t duplicates_ = 0;
 };

@@ -119,7 +119,8 @@ QueueConsumer* FifoQueue::find_waiting_consumer(QueueEffects& effects) {
 
 void FifoQueue::update_deduplicator(const QueueSettings& settings) {
   if (!settings.deduplication) return deduplicator_.reset();
-  if (deduplicator_ != nullptr) return deduplicator_->apply_settings(*settings.deduplication);
+  if (deduplicator_ != nullptr)
+    return deduplicator_->apply_settings(*settings.deduplication, messages_.next_position());
   deduplicator_ = std::make_unique<Deduplicator>(*settings.deduplication);
 }
 
@@ -200,7 +201,7 @@ void FifoQueue::on(const Get& get, const Now& now, QueueEffects& effects) {
 }
 
 bool FifoQueue::must_get_wait(const QueueEffects& effects) {
-  // Without a majority the wait could last for any time, so the get is answered as empty.
+  // Without a majority the wait could last for any time, so the get is refused.
   if (any_rule(&DeliveryRule::awaits_reclaims)) return effects.majority != Majority::lost;
   // This may bring a paged-out message to the head.
   for (DeliveryRule* rule : rules()) (void)rule->prepare_head();
@@ -221,8 +222,10 @@ void FifoQueue::reply_to_get(const Get& get, QueueEffects& effects) {
   reply.channel = get.channel;
   reply.no_ack = get.no_ack;
   const ConsumerChannel channel{get.session, get.channel};
-  if (messages_.ready().empty() || effects.majority == Majority::lost ||
-      !every_rule(&DeliveryRule::may_serve_get, channel) || !every_rule(&DeliveryRule::prepare_head)) {
+  if (effects.majority == Majority::lost) {
+    reply.status = RequestStatus::undeliverable;
+  } else if (messages_.ready().empty() || !every_rule(&DeliveryRule::may_serve_get, channel) ||
+             !every_rule(&DeliveryRule::prepare_head)) {
     effects.count(&MessageCounts::get_empty);
     reply.remaining = as_count(ready_count());
   } else {

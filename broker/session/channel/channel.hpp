@@ -95,6 +95,8 @@ struct PartitionWalk {
   std::uint64_t agreed_under = 0;    // see DeleteQueue; zero: the walk does not ask for agreements
   Instant began_at = 0;              // no count in `ready` is older
   bool is_continued = false;         // the counts are left from the basic.get before this one
+  bool is_incomplete = false;        // a partition was skipped, or could not answer
+  bool awaits_unresponsive = false;  // partitions on unresponsive nodes are asked too
 };
 
 // Exists from the first use of a partitioned queue on.

@@ -15,6 +15,7 @@
 #include "broker/session/channel/stream_consumers.hpp"
 #include "broker/session/checks/client_limits.hpp"
 #include "broker/session/checks/held_memory.hpp"
+#include "broker/session/checks/string_arguments.hpp"
 #include "broker/session/client_events.hpp"
 #include "broker/session/methods/access.hpp"
 #include "broker/session/methods/handlers.hpp"
@@ -34,6 +35,12 @@ constexpr std::string_view kGeneratedTagPrefix = "amq.ctag-";
 Result<const QueueDefinition*, ClientError> readable_queue(MethodContext& ctx, const std::string& name) {
   if (MethodError failure = check_queue_permission(ctx, Permission::read, name)) return std::move(*failure);
   return find_usable_queue(ctx, name);
+}
+
+ClientError unavailable_for_get(const MethodContext& ctx, std::string_view name) {
+  return {ReplyCode::not_found,
+          describe_queue(name, ctx.session.vhost_name) +
+              " is unavailable: a node that it needs is down or unreachable, or it is suspended or being deleted"};
 }
 
 MethodError consume_direct_replies(MethodContext& ctx, const amqp::BasicConsume& method, const std::string& tag) {
@@ -143,8 +150,10 @@ MethodError on(MethodContext& ctx, const amqp::BasicConsume& method) {
   if (*name == kReplyQueueName) return consume_direct_replies(ctx, method, tag);
   Result<const QueueDefinition*, ClientError> queue = readable_queue(ctx, *name);
   if (!queue) return queue.error();
+  amqp::Table converted = method.arguments;
+  convert_string_arguments(converted);
   Result<ConsumerArguments, ClientError> arguments =
-      check_consumer_arguments(**queue, ctx.session.vhost_name, method.arguments);
+      check_consumer_arguments(**queue, ctx.session.vhost_name, converted);
   if (!arguments) return arguments.error();
   if (MethodError failure = check_stream_consumer(ctx, method, **queue)) return failure;
   if (MethodError failure = check_partitioned_consumer(ctx, method, **queue, *arguments)) return failure;
@@ -236,8 +245,11 @@ MethodError on(MethodContext& ctx, const amqp::BasicGet& method) {
   // Waiting would hold up the acks that end the limit.
   if (!method.no_ack && is_at_unacked_limit(ctx.session, ctx.channel, ctx.step)) return on_get_reply(ctx, none);
   expect_acks(ctx, **queue, 1);
-  if ((*queue)->is_partition())
-    return get_from_partitions(ctx, **queue, method.no_ack) ? MethodError() : on_get_reply(ctx, none);
+  if ((*queue)->is_partition()) {
+    const PartitionGet result = get_from_partitions(ctx, **queue, method.no_ack);
+    if (result == PartitionGet::unavailable) return unavailable_for_get(ctx, *name);
+    return result == PartitionGet::empty ? on_get_reply(ctx, none) : MethodError();
+  }
   ctx.request(**queue, get_request(ctx, **queue, method.no_ack));
   return {};
 }
@@ -251,7 +263,11 @@ MethodError on_get_reply(MethodContext& ctx, GetReply& answer) {
   }
   amqp::BasicGet method;
   amqp::decode(amqp::method_arguments(channel.method_payload), method);
-  if (answer.status != RequestStatus::processed) return queue_not_found(method.queue, ctx.session.vhost_name);
+  if (answer.status != RequestStatus::processed) {
+    const QueueDefinition* queue = ctx.step.catalog.queue(answer.queue.id);
+    return queue == nullptr ? queue_not_found(method.queue, ctx.session.vhost_name)
+                            : unavailable_for_get(ctx, queue->name);
+  }
   if (method.no_ack && !answer.no_ack && !ack_for_client(ctx, answer)) return retry_method(ctx);
   ctx.count(method.no_ack ? &MessageCounts::get_no_ack : &MessageCounts::get);
   if (method.no_ack) ctx.note_use();

@@ -10,6 +10,7 @@
 #include "broker/session/channel/stream_consumers.hpp"
 #include "broker/session/checks/placement.hpp"
 #include "broker/session/checks/route_targets.hpp"
+#include "broker/session/checks/string_arguments.hpp"
 #include "broker/session/methods/access.hpp"
 #include "broker/session/methods/handlers.hpp"
 #include "broker/session/methods/names.hpp"
@@ -112,6 +113,10 @@ QueueDefinition wanted_queue(const MethodContext& ctx, const amqp::QueueDeclare&
   wanted.auto_delete = method.auto_delete;
   if (method.exclusive) wanted.exclusive_owner = ctx.session.self;
   wanted.arguments = method.arguments;
+  if (!wanted.arguments.empty()) {
+    const QueueDefinition* existing = ctx.step.catalog.find_queue(wanted.vhost, name);
+    convert_string_arguments(wanted.arguments, existing == nullptr ? nullptr : &existing->arguments);
+  }
   const VhostDefinition* vhost = ctx.step.catalog.vhost(wanted.vhost);
   const QueueType of_node = ctx.step.settings.queue_defaults.type;
   wanted.type = wanted_type(wanted, vhost == nullptr ? of_node : default_type_of(vhost->metadata, of_node));

@@ -30,7 +30,7 @@ bool ask(MethodContext& ctx, const QueueDefinition& first, std::size_t number, c
   const bool is_silent =
       partition->owner != ctx.session.self.node && !ctx.step.catalog.node_reachable(partition->owner);
   const bool is_removal = std::holds_alternative<Purge>(request) || std::holds_alternative<Delete>(request);
-  if (is_silent && !is_removal) return false;
+  if (is_silent && !is_removal && !ctx.channel.partitions->walk->awaits_unresponsive) return false;
   ctx.channel.partitions->walk->asked = number;
   ctx.channel.partitions->walk->asked_queue = partition->ref.id;
   if (is_removal)
@@ -45,8 +45,10 @@ std::optional<PartitionTotals> ask_all(MethodContext& ctx, const QueueDefinition
   // The name may belong to another queue by now.
   if (!walk || walk->queue != first.ref.id)
     walk = PartitionWalk{.queue = first.ref.id, .ready = {}, .began_at = ctx.step.now.instant_ms};
-  for (; walk->ready.size() < first.partitioning->partitions.size(); walk->ready.push_back(0))
+  for (; walk->ready.size() < first.partitioning->partitions.size(); walk->ready.push_back(0)) {
     if (ask(ctx, first, walk->ready.size(), request)) return std::nullopt;
+    walk->is_incomplete = true;
+  }
   return PartitionTotals{sum_of(walk->ready), walk->consumers};
 }
 
@@ -57,6 +59,7 @@ void continue_last_get(MethodContext& ctx, const QueueDefinition& first) {
   std::optional<PartitionWalk> last = std::exchange(state.last_get, std::nullopt);
   if (!last || last->queue != first.ref.id || ctx.step.now.instant_ms - last->began_at >= kCountsValidFor_ms) return;
   last->is_continued = true;
+  last->awaits_unresponsive = false;
   state.walk = std::move(last);
 }
 
@@ -90,26 +93,33 @@ std::optional<std::uint64_t> collect_agreements(MethodContext& ctx, const QueueD
   return std::nullopt;
 }
 
-bool get_from_partitions(MethodContext& ctx, const QueueDefinition& first, bool no_ack) {
+PartitionGet get_from_partitions(MethodContext& ctx, const QueueDefinition& first, bool no_ack) {
   continue_last_get(ctx, first);
-  if (!count_partitions(ctx, first)) return true;
+  if (!count_partitions(ctx, first)) return PartitionGet::requested;
   ChannelPartitions& state = *ctx.channel.partitions;
+  PartitionWalk& walk = *state.walk;
   const std::size_t count = first.partitioning->partitions.size();
   for (std::size_t tried = 0; tried < count; ++tried) {
     const std::size_t number = (state.next_get + tried) % count;
     const QueueDefinition* partition = ctx.step.catalog.queue(first.partitioning->partitions[number]);
-    if (partition == nullptr || state.walk->ready[number] == 0) continue;
-    if (ask(ctx, first, number, get_request(ctx, *partition, no_ack))) return true;
+    if (partition == nullptr || walk.ready[number] == 0) continue;
+    if (ask(ctx, first, number, get_request(ctx, *partition, no_ack))) return PartitionGet::requested;
+    walk.is_incomplete = true;
   }
-  if (!state.walk->is_continued) return false;
-  // Only fresh counts may show that the queue is empty.
-  state.walk.reset();
+  if (!walk.is_continued && !walk.is_incomplete) return PartitionGet::empty;
+  if (!walk.is_continued && walk.awaits_unresponsive) return PartitionGet::unavailable;
+  // Only fresh counts of all partitions may show that the queue is empty.
+  walk = {.queue = first.ref.id,
+          .ready = {},
+          .began_at = ctx.step.now.instant_ms,
+          .awaits_unresponsive = !walk.is_continued};
   return get_from_partitions(ctx, first, no_ack);
 }
 
 bool add_to_walk(Channel& channel, QueueEvent& reply) {
   PartitionWalk& walk = *channel.partitions->walk;
   if (const auto* counted = std::get_if<InspectReply>(&reply)) {
+    walk.is_incomplete |= counted->status != RequestStatus::processed;
     walk.ready.push_back(counted->ready);
     walk.consumers = std::max(walk.consumers, counted->consumers);
   } else if (const auto* answer = std::get_if<DeleteReply>(&reply)) {
@@ -121,6 +131,7 @@ bool add_to_walk(Channel& channel, QueueEvent& reply) {
   } else if (auto* got = std::get_if<GetReply>(&reply)) {
     if (walk.asked < walk.ready.size()) walk.ready[walk.asked] = got->message ? got->remaining : 0;
     if (!got->message) {
+      walk.is_incomplete |= got->status != RequestStatus::processed;
       walk.withheld += got->remaining;
       return true;
     }

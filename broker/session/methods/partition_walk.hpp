@@ -25,8 +25,14 @@ std::optional<std::uint64_t> collect_agreements(MethodContext& ctx, const QueueD
                                                 const Delete& request);
 // Whether collect_agreements() has begun for this queue.
 bool is_collecting_agreements(const Channel& channel, const QueueDefinition& first);
-// Asks the partitions that have messages in turn. Returns false if none delivers one.
-bool get_from_partitions(MethodContext& ctx, const QueueDefinition& first, bool no_ack);
+
+enum class PartitionGet : std::uint8_t {
+  requested,    // the channel waits for a partition
+  empty,        // every partition has answered, and none delivers a message
+  unavailable,  // none delivers a message, but not all can answer
+};
+// Asks the partitions that have messages in turn. Waits for unresponsive nodes only if the others have none.
+PartitionGet get_from_partitions(MethodContext& ctx, const QueueDefinition& first, bool no_ack);
 
 // Whether one of these functions has sent the pending request.
 inline bool is_walking(const Channel& channel) {

@@ -7,6 +7,7 @@
 
 #include "amqp/frame_writer.hpp"
 #include "amqp/properties.hpp"
+#include "base/work_budget.hpp"
 #include "broker/session/channel/partitioned_consumers.hpp"
 #include "broker/session/checks/held_memory.hpp"
 #include "broker/session/client_events.hpp"
@@ -20,6 +21,35 @@ namespace {
 
 // A window update covers at least this many bytes, so that a queue gets one for many deliveries.
 constexpr std::int64_t kWindowUpdateBytesMin = limits::kConsumerWindowBytes / 4;
+
+// The headers that the broker adds to a stored message, beginning with the least important.
+constexpr std::string_view kBrokerHeaders[] = {
+    "x-routed-by",         "timestamp_in_ms",      "x-last-death-exchange",
+    "x-last-death-queue",  "x-last-death-reason",  "x-first-death-exchange",
+    "x-first-death-queue", "x-first-death-reason", "x-death",
+};
+
+// A content header cannot be split, and a client closes the connection on a frame that is too large.
+bool fits_in_frame(const SessionState& session, std::string_view properties) {
+  return amqp::kContentHeadBytes + properties.size() <= session.body_frame_bytes();
+}
+
+// Omits as many of the broker's headers as a frame requires. If even the publisher's own properties are too large, all
+// are delivered, as in RabbitMQ.
+std::string_view without_broker_headers(MethodContext& ctx, const Message& message) {
+  Result<amqp::Properties, amqp::DecodeError> decoded = amqp::decode_properties(message.properties());
+  if (!decoded) return message.properties();
+  ByteBuffer& encoded = ctx.step.properties;
+  for (const std::string_view name : kBrokerHeaders) {
+    if (decoded->headers.find(name) == nullptr) continue;
+    decoded->headers.erase(name);
+    encoded.clear();
+    amqp::encode_properties(*decoded, encoded);
+    WorkBudget::spend_from_all(encoded.size());
+    if (fits_in_frame(ctx.session, encoded.view())) return encoded.view();
+  }
+  return message.properties();
+}
 
 // A delivery of an older epoch. The new owner delivers the message again, unless it needed no ack: then the mirrors
 // may have removed it, and this is its last copy. The flag says that it may be a repeat, or out of order.
@@ -49,6 +79,8 @@ void on_delivery(MethodContext& ctx, Delivery& delivery) {
 
 std::string_view delivered_properties(MethodContext& ctx, const Message& message, CounterKind kind,
                                       std::uint64_t counter) {
+  if (!fits_in_frame(ctx.session, message.properties())) [[unlikely]]
+    return without_broker_headers(ctx, message);
   if (kind == CounterKind::none) [[likely]]
     return message.properties();
   ByteBuffer& properties = ctx.step.properties;
@@ -56,9 +88,7 @@ std::string_view delivered_properties(MethodContext& ctx, const Message& message
   amqp::copy_with_header(message.properties(),
                          kind == CounterKind::delivery_count ? "x-delivery-count" : "x-stream-offset",
                          static_cast<std::int64_t>(counter), properties);
-  // A content header cannot be split, and a client closes the connection on a frame that is too large.
-  const bool fits = amqp::kContentHeadBytes + properties.size() <= ctx.session.body_frame_bytes();
-  return fits ? properties.view() : message.properties();
+  return fits_in_frame(ctx.session, properties.view()) ? properties.view() : message.properties();
 }
 
 void write_delivery(MethodContext& ctx, ChannelConsumer& consumer, const Delivery& delivery) {

@@ -120,6 +120,18 @@ TEST_CASE("a cluster that rejects a node is asked again for some time") {
   CHECK(rejections > 10);
 }
 
+TEST_CASE("a node whose broker is stopped is awaited without a limit") {
+  SearchFixture fixture(settings_of("b@h", {"a@h"}));
+  while (fixture.now < 60'000) {
+    const ClusterSearchEffects effects = fixture.step(ClusterSearch::kInterval_ms);
+    if (effects.calls.empty()) continue;
+    RpcMessage message;
+    const bool joins = decode(effects.calls.front().request, message);
+    REQUIRE(
+        fixture.respond(effects, joins ? join_response(std::string(kNotServing)) : member_response()).error.empty());
+  }
+}
+
 TEST_CASE("the only seed founds a cluster at once") {
   SearchFixture fixture(settings_of("a@h", {"a@h"}));
   const ClusterSearchEffects effects = fixture.step();

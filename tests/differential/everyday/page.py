@@ -51,7 +51,7 @@ A cell shows **Warren / RabbitMQ**. A table omits the columns that have only zer
 - any count under {" or ".join(f"*{column}*" for column in table.FORBIDDEN)};
 - a higher count than RabbitMQ under one of {", ".join(f"*{column}*" for column in table.COMPARED)}.
 
-A bold cell fails the test, unless it is a [known difference in two-node clusters](../known-issues.md#clustering-and-failover).
+A bold cell fails the test, unless it is a [known difference in two-node clusters](../known-issues.md#entry-115).
 
 There is one deliberate exception, marked †. When the only replica of a durable queue is on a node that has crashed, Warren cancels the queue's
 consumers, and refuses declarations and new consumers with 404. RabbitMQ 3.13.7 does that after an orderly stop. After a crash, it blocks the

@@ -2,6 +2,7 @@
 
 import pytest
 
+from tests.support.doctor import find
 from tests.support.mirrored import drained, fill
 from tests.support.waiting import wait_for
 
@@ -31,6 +32,9 @@ def test_forced_node_starts_without_the_last_one(cluster, way):
         a.environment["RABBITMQ_FORCE_BOOT"] = "yes"
     assert drained(a.start(within=40), "a") == [b"kept"]
     wait_for(lambda: not marker.exists(), what="the request is used up")
+    assert "controller: no majority" not in a.log()
+    assert ("as requested with RABBITMQ_FORCE_BOOT" in a.log()) == (way == "variable")
+    assert bool(find(a, "force_boot_set")) == (way == "variable")
     cluster.await_running(a, b.start())
 
 

@@ -216,12 +216,14 @@ def test_mirrored_queues_count_as_deprecated(cluster):
 
 
 def test_names_are_completed(cluster):
-    """The completion offers the names of nodes and queues."""
+    """The completion offers the names of nodes, queues and policies."""
     node = single(cluster).node
     node.declare(queue="orders")
+    node.ctl("set_policy", "limited", "^none$", '{"max-length": 1}')
     for line, name in (
         (f"-n {node.name} purge_queue or", "orders"),
         (f"-n {node.name} forget_cluster_node ", node.name),
+        (f"-n {node.name} clear_policy li", "limited"),
     ):
         command = [BUILD / "warrenctl", "autocomplete", "--line"]
         done = subprocess.run(

@@ -176,3 +176,21 @@ def test_a_removed_node_leaves_empty_partitions(cluster):
     ack(reader, held[-1], multiple=True)
     fill(b, keys, 2)
     check_order(take(reader, 6), keys, 2)
+
+
+def test_get_never_reports_unreachable_messages_as_empty(cluster):
+    """basic.get serves the other partitions, then waits for an unresponsive node, and fails for one that is down."""
+    a, b, c = cluster.form("disc", "disc", "disc")
+    fill(a, declare(a, 3), delivery_mode=2)
+    channel = a.channel()
+    c.freeze()
+    wait_for(lambda: a.running() == "ab")
+    assert channel.get("q") and channel.get("q")
+    channel.send("basic.get", queue="q", no_ack=True)
+    channel.expect_silence()
+    c.thaw_and_rejoin()
+    channel.expect("basic.get-ok")
+    assert channel.get("q") is None
+    b.stop()
+    cluster.await_running(a, c)
+    channel.expect_refusal("basic.get", 404, queue="q")

@@ -1,8 +1,12 @@
 """Logins, tokens and permissions."""
 
 import time
+import urllib.error
+
+import pytest
 
 from tests.support.logins.servers import Service
+from tests.support.ports import free_port
 from tests.support.registry.grpc_client import Grpc
 from tests.support.registry.http_client import (
     BEAT,
@@ -22,6 +26,7 @@ from tests.support.registry.http_client import (
     records,
 )
 from tests.support.registry.nodes import add_user, add_vhost, await_earlier_pushes, formed, single
+from tests.support.registry.operated import nacos
 from tests.support.registry.payloads import GROUP, IP, instance
 from tests.support.waiting import wait_for
 
@@ -278,6 +283,16 @@ def test_local_passwords_and_their_tokens_need_the_internal_backend(cluster):
     client.config("GET", CONFIGS, "v", 403, username="guest", password="guest")
     refusal = client.call("POST", LOGIN, 403, username="guest", password=Service.PASSWORD)
     assert "authorized by the http backend" in refusal.text
+
+
+def test_unreachable_backend_is_not_reported_as_a_wrong_password(cluster):
+    """While the authentication backend is down, a login gets 503."""
+    node = single(cluster)
+    service = Service(cluster)
+    restart_with(node, "auth_backends.1 = http\n" + service.settings.replace(service.url, f"http://127.0.0.1:{free_port()}"))
+    with pytest.raises(urllib.error.HTTPError) as refusal:
+        nacos(node, "POST", "auth/login")
+    assert refusal.value.code == 503 and b"backend is unavailable" in refusal.value.read()
 
 
 def test_another_backend_can_authenticate_a_local_user(cluster):

@@ -42,6 +42,21 @@ TEST_CASE_FIXTURE(Federating, "federated exchanges deliver each message once per
   for (Broker* one : {&a, &b, &c}) CHECK(std::ranges::is_permutation(one->take("q"), std::string("abc")));
 }
 
+TEST_CASE_FIXTURE(Federating,
+                  "a link restores its bindings after the upstream exchange is deleted and declared again") {
+  for (Broker* one : {&a, &b}) one->call(amqp::ExchangeDeclare{.exchange = "x", .type = "direct", .durable = true});
+  for (const char* key : {"1", "2"}) a.call(amqp::QueueBind{.queue = "q", .exchange = "x", .routing_key = key});
+  federate(a, "b", 1, "^x$");
+  b.call(amqp::ExchangeDelete{.exchange = "x"});
+  SUBCASE("at once") {}
+  SUBCASE("much later") { pass(70'000); }
+  b.call(amqp::ExchangeDeclare{.exchange = "x", .type = "topic", .durable = true});
+  pass(35'000);
+  for (const char* key : {"1", "2"}) b.publish("x", key, key);
+  pass();
+  CHECK(a.take("q") == "12");
+}
+
 TEST_CASE_FIXTURE(Federating, "the upstream keeps messages during an outage, and gets the changed bindings after it") {
   federate(a, "b");
   b.is_reachable = false;

@@ -19,15 +19,17 @@ Response cluster(int running, int missing) {
 TEST_CASE("memory, version and log file come from the status") {
   FakeNode node;
   node.respond = [](const OperationRequest&) {
-    return Response(AdminResult(JsonValue(JsonMap{{"rabbitmq_version", "3.13.7"},
-                                                  {"log_files", JsonList{"/var/log/a.log"}},
-                                                  {"memory", JsonMap{{"total", 3'000'000}, {"rss", 4'000'000}}}})));
+    return Response(AdminResult(JsonValue(
+        JsonMap{{"rabbitmq_version", "3.13.7"},
+                {"log_files", JsonList{"/var/log/a.log"}},
+                {"memory", JsonMap{{"rss", 4'000'000}, {"messages", 1'000'000}, {"mapped_files", 400'000}}}})));
   };
   CHECK(run_line(node, "server_version -q").out == "3.13.7\n");
   CHECK(run_line(node, "is_booting -q").out == "RabbitMQ on node a@h is not booting\n");
   CHECK(run_line(node, "log_location -q").out == "/var/log/a.log\n");
   CHECK(run_line(node, "memory_breakdown -q --unit mb").out ==
-        "definitions_clients_and_messages: 3.0000 mb (75.00%)\nprogram_and_unused: 1.0000 mb (25.00%)\n");
+        "definitions_clients_and_unused: 2.6000 mb (65.00%)\nmessages: 1.0000 mb (25.00%)\n"
+        "code_and_mapped_files: 0.4000 mb (10.00%)\n");
   CHECK(run_line(node, "memory_breakdown --unit pb").code == 65);
 }
 

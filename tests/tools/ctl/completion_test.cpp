@@ -40,13 +40,15 @@ TEST_CASE("bash completes a word also after its @, and evaluates no name") {
         "odd\\ \\$\\(touch\\ /tmp/never\\)\\ name|");
 }
 
-TEST_CASE("within quotes bash inserts a name as it is, unless the shell would evaluate it") {
+TEST_CASE("within quotes bash inserts a name as it is, but escapes what the shell would evaluate") {
   CHECK(complete("warrenctl purge_queue \"my q", "my q", "my queue") == "my queue|");
-  CHECK(complete("warrenctl purge_queue \"od", "od", "odd $(touch /tmp/never) name") == "|");
+  CHECK(complete("warrenctl purge_queue \"od", "od", "odd $(touch /tmp/never) name") ==
+        R"(odd "\$"(touch /tmp/never) name|)");
 }
 
-TEST_CASE("bash offers nothing after a quote that begins inside of a word") {
+TEST_CASE("bash completes after a quote that begins inside a word") {
   CHECK(complete("warrenctl purge_queue app.\"", "", "app.$(touch /tmp/never)") == "|");
+  CHECK(complete("warrenctl purge_queue app.\"", "", "app.my queue") == "my queue|");
 }
 
 TEST_CASE("bash keeps the part of a word before its colon or equals sign") {

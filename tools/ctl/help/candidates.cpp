@@ -92,6 +92,8 @@ class CandidateSearch {
     if (name == "exchange" || name == "source") return add_listed("list_exchanges", "name");
     if ((name == "username" || name == "user") && !is_new) return add_listed("list_users", "user");
     if (name == "vhost" || (names_vhost && !is_new)) return add_listed("list_vhosts", "name");
+    if (name == "name" && command_.ends_with("_operator_policy")) return add_listed("list_operator_policies", "name");
+    if (name == "name" && command_.ends_with("_policy")) return add_listed("list_policies", "name");
     if (name == "formatter") return found_.insert({"table", "pretty_table", "json", "csv", "erlang"});
     if (name == "shell") return found_.insert({"bash", "zsh", "fish"});
     if (name == "columns" && operation_ != nullptr)
@@ -110,7 +112,8 @@ class CandidateSearch {
 
   void add_listed(const char* listing, const char* column) {
     std::vector<std::string> words{listing};
-    if (words.front() != "list_users") words.emplace_back(column);  // it has no choice of columns
+    const bool has_fixed_columns = words.front() == "list_users" || words.front().ends_with("_policies");
+    if (!has_fixed_columns) words.emplace_back(column);
     const JsonValue rows = result_of(std::move(words));
     if (!rows.is_array()) return;
     for (const JsonValue& row : rows.get_array())

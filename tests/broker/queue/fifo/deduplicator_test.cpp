@@ -165,6 +165,15 @@ TEST_CASE("keys outlast a change of the window, but not the end of deduplication
   CHECK(fixture.get_all() == "a");
 }
 
+TEST_CASE("keys do not return when their source is changed and changed back") {
+  QueueFixture fixture(deduplicating({.ttl_ms = 100}));
+  publish_letters(fixture, "a");
+  fixture.apply_settings(deduplicating({.header = "other", .ttl_ms = 100}));
+  fixture.apply_settings(deduplicating({.ttl_ms = 100}));
+  publish_letters(fixture, "aa");
+  CHECK(fixture.get_all() == "a a");
+}
+
 TEST_CASE("a node that continues alone forgets the keys of queued messages that its partner may lack") {
   QueueFixture fixture(deduplicating({.ttl_ms = 100}));
   publish_letters(fixture, "abc");

@@ -64,6 +64,8 @@ class Balance {
     // A delivery without acks is lost with its connection.
     if (receipt.is_acked || queue.allows_no_ack || may_end_with_node(message, queue, rules)) return kUncounted;
     if (message.exchange && queue.may_stay_full && history_.has_waiting_delayed) return kUncounted;
+    const auto index = static_cast<std::size_t>(&message - history_.messages.data());
+    if (queue.may_stay_full && history_.still_divergent.contains({queue.declaration.name, index})) return kUncounted;
     const Fates deaths = when(rules.has_ttl || (message.has_ttl && !queue.is_stream()), fate(expired)) |
                          when(rules.drops_head, fate(length_limit)) |
                          when(rules.has_delivery_limit, fate(delivery_limit)) |

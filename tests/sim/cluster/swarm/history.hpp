@@ -169,6 +169,8 @@ struct History {
   bool has_forked = false;
   // Set at the end of the run: a delayed exchange still has messages for a queue that stays full.
   bool has_waiting_delayed = false;
+  // Set at the end of the run: the divergent messages that a node still stores, by the name of their queue.
+  std::set<std::pair<std::string, std::size_t>> still_divergent;
 
   // Follows RabbitMQ's documentation, not the product's code.
   Rules rules_of(const QueueHistory& queue) const;

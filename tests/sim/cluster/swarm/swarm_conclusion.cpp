@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/catalog/assignment/members.hpp"
+#include "tests/sim/cluster/losses/copy_ledger.hpp"
 #include "tests/sim/cluster/swarm/balance.hpp"
 #include "tests/sim/cluster/world.hpp"
 
@@ -180,8 +181,16 @@ std::optional<Violation> SwarmWork::unsettled() {
   for (swarm::ExchangeHistory& exchange : history_.exchanges)
     exchange.is_gone |= catalog.find_exchange(vhost, exchange.name) == nullptr;
   broker::RemovalCounts removed = removed_by_ended_;
+  history_.still_divergent.clear();
   for (const auto& member : world_.members_)
-    for (const ShardThread& thread : member->threads) removed += thread.shard->queues().removals().counts();
+    for (const ShardThread& thread : member->threads) {
+      removed += thread.shard->queues().removals().counts();
+      thread.shard->queues().divergent().for_each([&](const shard::HeldMessages& waiting) {
+        waiting.messages.for_each_in_memory([&](const broker::QueuedMessage& queued, bool) {
+          history_.still_divergent.emplace(waiting.queue.definition.name, number_of(*queued.message));
+        });
+      });
+    }
   return swarm::check_balance(history_, removed, held);
 }
 

@@ -1,0 +1,14 @@
+// Accepts numbers and flags that arrive as strings, as from frameworks that read their settings from files, in the
+// arguments for which RabbitMQ or its deduplication plugin accepts them.
+#pragma once
+
+#include "amqp/table.hpp"
+
+namespace warren::broker::session {
+
+// Converts those strings of a declaration or basic.consume to integers and booleans. Leaves a string that is neither
+// for the usual checks to refuse. `stored`: the arguments of the existing queue, or null. A string that it contains
+// stays, so that the declaration remains equivalent.
+void convert_string_arguments(amqp::Table& arguments, const amqp::Table* stored = nullptr);
+
+}  // namespace warren::broker::session
