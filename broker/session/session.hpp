@@ -1,6 +1,7 @@
 // The server side of one client connection, as a state machine without I/O.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -109,7 +110,7 @@ class Session {
   bool wants_turn() const { return wants_turn_; }
   // Close the socket without waiting for the output, which the client does not read.
   bool wants_abort() const { return wants_abort_; }
-  Instant next_deadline() const { return timers_.next(); }
+  Instant next_deadline() const { return std::min(timers_.next(), session_.repeat_gets_at); }
   const SessionState& session_state() const { return session_; }
   std::size_t channels() const { return channels_.size(); }
   bool running() const { return state_ == State::running; }
@@ -162,6 +163,7 @@ class Session {
   }
 
   // Runs the channel's method again if it is in ChannelWait::cluster.
+  void repeat_gets(SessionContext& context);
   void end_cluster_wait(Channel& channel, SessionContext& context);
 
   void process(std::string_view bytes, SessionContext& context);

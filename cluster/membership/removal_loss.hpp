@@ -19,4 +19,8 @@ bool is_complete_without(const broker::Catalog& catalog, const broker::QueueDefi
 std::optional<MembershipFailure> loss_by_removal(const broker::Catalog& catalog, NodeId node,
                                                  const std::set<QueueId>& empty_queues = {});
 
+// Does the same for the catalog of a stopped node. The other node may have continued without it, and so may have newer
+// messages of any durable queue that it stores.
+std::optional<MembershipFailure> loss_by_offline_removal(const broker::Catalog& catalog, NodeId node);
+
 }  // namespace warren::cluster

@@ -63,7 +63,9 @@ constexpr Column<VhostListing> kVhostColumns[] = {
     {api_only(integer_column("recv_oct")), {}},
     {api_only(integer_column("send_oct")), {}},
     {api_only(object_column("message_stats")), {}},
-    {integer_column("memory_charged"), {}},
+    {api_only(integer_column("memory_charged")), {}},
+    // The command asks for it only if it is named.
+    {command_only("memory_charged"), {}},
 };
 
 JsonMap permission_cells(std::string_view first, std::string_view name,

@@ -22,6 +22,7 @@
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/former_arguments.hpp"
 #include "broker/queue/queue_types.hpp"
+#include "broker/queue/string_arguments.hpp"
 #include "broker/session/checks/queue_defaults.hpp"
 #include "manage/definitions/file_scope.hpp"
 #include "manage/definitions/line_index.hpp"
@@ -434,6 +435,7 @@ class ImportReader::Reader {
     queue.durable = object.flag("durable", true);
     queue.auto_delete = object.flag("auto_delete", false);
     queue.arguments = object.table("arguments");
+    broker::convert_string_arguments(queue.arguments);
     const ObjectKey key{vhost, queue.name};
     if (const broker::QueueDefinition* existing = find_queue(key)) return compare(*existing, std::move(queue), key);
     if (!queues_.insert(key).second) return skip("queue", key, kRepeated);

@@ -95,7 +95,8 @@ StopEffects effects_of_stop(const MemberStatus& member, const NodeQueues& held, 
   add(false, held.unavailable, "will be unavailable until the node is back, and will keep only persistent messages");
   add(false, held.paused + held.needed_members, "will lack a majority of in-sync replicas and become unavailable");
   add(false, held.deleted, "will be deleted (transient or exclusive)");
-  if (!held.at_risk.empty()) effects.add(false, fmt::format("This includes {}.", fmt::join(held.at_risk, ", ")));
+  if (!held.at_risk.empty())
+    effects.add(false, fmt::format("Queues at risk include {}.", fmt::join(held.at_risk, ", ")));
   add(true, held.failing_over,
       why == nullptr ? "will fail over to an in-sync mirror" : "may be unavailable despite an in-sync mirror");
   add(true, held.only_mirrors, "will have no in-sync mirror");

@@ -229,14 +229,14 @@ class ClusterRules {
   Problem node_down(const MemberStatus& member, bool can_remove) const {
     const NodeQueues& held = held_by(member);
     Problem problem{fmt::format("Node {} is down or unreachable.", member.name), {start_node(member)}};
-    if (held.queues() != 0) problem.text += fmt::format(" Unavailable queues: {}.", held.queues());
+    if (held.queues() != 0) problem.text += fmt::format(" Unavailable queues that it owns: {}.", held.queues());
     problem.objects = queues_of(member);
     if (held.members != 0)
       problem.text += fmt::format(" Quorum queues and streams missing a replica: {}.", held.members);
     if (!can_remove || member.running) return problem;
     const std::size_t lost = held.incomplete_elsewhere;
     std::string loss;
-    if (lost != 0) loss = fmt::format("its queues ({}), including the messages that are not on any mirror", lost);
+    if (lost != 0) loss = fmt::format("the messages of its queues ({}) that no other replica has", lost);
     if (held.last_copies != 0)
       loss += fmt::format("{}the messages that damaged queues ({}) could recover from it", loss.empty() ? "" : ", and ",
                           held.last_copies);

@@ -68,6 +68,8 @@ class MemberRules {
     const std::size_t size = planned_members(queue_);
     if (queue_.group->vacant_seats != 0 || queue_.move.from) return;
     const std::size_t wanted = cluster::target_members(catalog_, queue_, target_group_size);
+    // Without a majority the members cannot change, and another problem has the cause.
+    if (!broker::has_majority(catalog_, queue_)) return;
     if (size < wanted && spare_node() != nullptr)
       return add("members_missing", Severity::warning, [&] {
         return Problem{fmt::format("has only {} of its {} members.", size, wanted),

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <variant>
@@ -47,9 +48,16 @@ std::string mirror_log_line(const MirrorEvent& event, const broker::QueueDefinit
   const broker::VhostDefinition* vhost = catalog.vhost(queue.vhost);
   std::string meaning(event.log_text);
   if (const std::size_t placeholder = meaning.find("{}"); placeholder != meaning.npos)
-    meaning.replace(placeholder, 2, node == nullptr ? "(unknown)" : node->name);
+    meaning.replace(placeholder, 2, node == nullptr ? "(removed)" : node->name);
   return fmt::format("{} '{}' in vhost '{}': {}", log_subject(queue, catalog), queue.name,
                      vhost == nullptr ? "" : vhost->name, meaning);
+}
+
+LogLine removed_queue_line(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
+  const broker::VhostDefinition* vhost = catalog.vhost(queue.vhost);
+  return {fmt::format("Queue '{}' in vhost '{}' was deleted with its messages, because its node was removed",
+                      queue.name, vhost == nullptr ? "" : vhost->name),
+          LogLevel::warning};
 }
 
 LogLine health_line(const broker::NodeDefinition& node) {
@@ -142,7 +150,12 @@ LogLines change_log_lines(const broker::Catalog& catalog, const broker::CatalogC
     const broker::NodeDefinition* node = catalog.node(id);
     if (node != nullptr && id != self) lines.push_back(fmt::format("rabbit on node {} {}", node->name, event));
   };
+  const auto is_removal = [](const broker::Change& one) { return std::holds_alternative<broker::NodeRemoved>(one); };
+  const bool removes_node = std::ranges::any_of(applied.changes, is_removal);
   for (const broker::Change& change : applied.changes) {
+    if (const auto* deleted = std::get_if<broker::QueueDeleted>(&change);
+        deleted != nullptr && removes_node && deleted->queue.survives_restart() && lines.size() < kLinesMax)
+      lines.push_back(removed_queue_line(catalog, deleted->queue));
     if (const auto* up = std::get_if<broker::NodeWentUp>(&change)) add(up->node, "up");
     if (const auto* down = std::get_if<broker::NodeWentDown>(&change)) add(down->node, "down");
     if (const auto* changed = std::get_if<broker::NodeHealthChanged>(&change))

@@ -45,6 +45,7 @@ class ExchangeLink final : public Link {
     const LinkKey& key = plan().key;
     bindings_.reset();
     unanswered_ = 0;
+    is_repeating_ = false;
     if (internal_name(0).size() > limits::kShortStringBytesMax)
       return fail("the upstream queue name is too long (limit: " + std::to_string(limits::kShortStringBytesMax) +
                   " bytes)");
@@ -141,7 +142,7 @@ class ExchangeLink final : public Link {
     if (is_outdated_) update_bindings();
     if (!bindings_) return kNever;
     if (is_outdated_) return now() + 1;
-    while (unanswered_ < kUnansweredBindsMax) {
+    while (unanswered_ < kUnansweredBindsMax && !is_repeating_) {
       std::optional<UpstreamBindings::Change> change = bindings_->take_change();
       if (!change) break;
       if (change->binds)
@@ -157,20 +158,31 @@ class ExchangeLink final : public Link {
           set_running();
       });
     if (repeat_at_ <= now()) repeat_bindings();
+    if (!source().has_calls()) repeat_next();
     return repeat_at_;
   }
 
   // A missing exchange is left to whoever has deleted it, because it may return with another type.
   void repeat_bindings() {
     repeat_at_ = now() + kRepeatEach_ms + kRepeatPausePerBinding_ms * static_cast<Instant>(bindings_->size());
-    if (unanswered_ != 0 || source().has_calls()) return;
-    probe(plan().key.source, [this](bool exists) {
-      if (exists && bindings_) bindings_->repeat();
+    bindings_->repeat();
+  }
+
+  // A refusal closes the channel and drops its other calls, so a repeated binding is sent alone. It must not end the
+  // link, which may still work.
+  void repeat_next() {
+    const std::optional<UpstreamBindings::Change> change = bindings_->take_repeated();
+    if (!change) return;
+    send<amqp::ExchangeBind>(*change, [this](const amqp::ChannelClose&) {
+      --unanswered_;
+      is_repeating_ = false;
+      if (bindings_) bindings_->stop_repeating();
     });
+    is_repeating_ = unanswered_ != 0;
   }
 
   template <class Method>
-  void send(const UpstreamBindings::Change& change) {
+  void send(const UpstreamBindings::Change& change, Client::ErrorHandler on_error = {}) {
     const std::string destination = internal_name(side_);
     const Method method{.destination = destination,
                         .source = plan().key.source,
@@ -181,7 +193,11 @@ class ExchangeLink final : public Link {
     if (!source().fits_in_frame(frame.size() - amqp::kFrameOverheadBytes))
       return log_problem("a binding exceeds the upstream's frame_max, and will receive no messages from that upstream");
     ++unanswered_;
-    call(method, [this] { --unanswered_; });
+    const auto on_answered = [this] {
+      --unanswered_;
+      is_repeating_ = false;
+    };
+    call(method, on_answered, std::move(on_error));
   }
 
   // ---- messages ----
@@ -208,6 +224,7 @@ class ExchangeLink final : public Link {
   std::optional<UpstreamBindings> bindings_;  // none until it exists
   std::size_t unanswered_ = 0;
   Instant repeat_at_ = kNever;
+  bool is_repeating_ = false;  // the only unanswered call is a repeated binding
   bool is_outdated_ = false;   // bindings_ must be updated
   bool is_filling_ = false;    // the other side is not deleted yet
   bool may_be_stale_ = false;  // this side is from a former connection

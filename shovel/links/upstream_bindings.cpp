@@ -83,7 +83,7 @@ void UpstreamBindings::remove(Counts::iterator wanted) {
 std::optional<UpstreamBindings::Change> UpstreamBindings::take_change() {
   const bool binds = !to_bind_.empty();
   std::set<Distinct>& changes = binds ? to_bind_ : to_unbind_;
-  if (changes.empty()) return take_repeated();
+  if (changes.empty()) return std::nullopt;
   auto taken = changes.extract(changes.begin());
   if (!binds) distinct_bytes_ -= bytes_of(taken.value());
   update_share();

@@ -38,8 +38,11 @@ class UpstreamBindings {
   bool update(const broker::Exchange& exchange);
   // None: the upstream has been given all that was read.
   std::optional<Change> take_change();
+  // Returns the next binding that repeat() has asked for.
+  std::optional<Change> take_repeated();
   // Gives the upstream all bindings again.
   void repeat() { next_repeated_.emplace(); }
+  void stop_repeating() { next_repeated_.reset(); }
   std::size_t size() const { return counts_.size(); }
 
  private:
@@ -52,7 +55,6 @@ class UpstreamBindings {
 
   Counts::iterator add(const broker::BindingDefinition& binding);
   void remove(Counts::iterator wanted);
-  std::optional<Change> take_repeated();
   void update_share();
 
   Path path_;

@@ -96,7 +96,8 @@ struct PartitionWalk {
   Instant began_at = 0;              // no count in `ready` is older
   bool is_continued = false;         // the counts are left from the basic.get before this one
   bool is_incomplete = false;        // a partition was skipped, or could not answer
-  bool awaits_unresponsive = false;  // partitions on unresponsive nodes are asked too
+  bool has_unresponsive = false;     // a partition was skipped because its node is unresponsive
+  bool is_repeated = false;          // an incomplete walk of the same basic.get has preceded this one
 };
 
 // Exists from the first use of a partitioned queue on.

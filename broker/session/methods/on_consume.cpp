@@ -10,12 +10,12 @@
 #include "amqp/frame_writer.hpp"
 #include "broker/catalog/checks.hpp"
 #include "broker/queue/arguments.hpp"
+#include "broker/queue/string_arguments.hpp"
 #include "broker/session/channel/consumers.hpp"
 #include "broker/session/channel/partitioned_consumers.hpp"
 #include "broker/session/channel/stream_consumers.hpp"
 #include "broker/session/checks/client_limits.hpp"
 #include "broker/session/checks/held_memory.hpp"
-#include "broker/session/checks/string_arguments.hpp"
 #include "broker/session/client_events.hpp"
 #include "broker/session/methods/access.hpp"
 #include "broker/session/methods/handlers.hpp"
@@ -41,6 +41,20 @@ ClientError unavailable_for_get(const MethodContext& ctx, std::string_view name)
   return {ReplyCode::not_found,
           describe_queue(name, ctx.session.vhost_name) +
               " is unavailable: a node that it needs is down or unreachable, or it is suspended or being deleted"};
+}
+
+MethodError get_partitioned(MethodContext& ctx, const QueueDefinition& queue, bool no_ack) {
+  const PartitionGet result = get_from_partitions(ctx, queue, no_ack);
+  if (result == PartitionGet::requested) return {};
+  if (GetReply none; result == PartitionGet::empty) return on_get_reply(ctx, none);
+  ClientError error = unavailable_for_get(ctx, queue.name);
+  if (result == PartitionGet::unresponsive) {
+    // The get waits for that node, and meanwhile polls the other partitions.
+    constexpr Instant kPollEach_ms = 200;
+    error.cause = ClientError::Cause::owner_awaited;
+    ctx.session.repeat_gets_at = std::min(ctx.session.repeat_gets_at, ctx.step.now.instant_ms + kPollEach_ms);
+  }
+  return error;
 }
 
 MethodError consume_direct_replies(MethodContext& ctx, const amqp::BasicConsume& method, const std::string& tag) {
@@ -139,7 +153,9 @@ MethodError check_consumer_memory(const MethodContext& ctx, const amqp::BasicCon
 
 }  // namespace
 
-MethodError on(MethodContext& ctx, const amqp::BasicConsume& method) {
+MethodError on(MethodContext& ctx, const amqp::BasicConsume& received) {
+  amqp::BasicConsume method = received;
+  convert_string_arguments(method.arguments);
   if (method.no_ack && ctx.session.has_lost_socket) return {};
   Result<std::string, ClientError> name = queue_name_or_last(ctx, method.queue);
   if (!name) return name.error();
@@ -150,10 +166,8 @@ MethodError on(MethodContext& ctx, const amqp::BasicConsume& method) {
   if (*name == kReplyQueueName) return consume_direct_replies(ctx, method, tag);
   Result<const QueueDefinition*, ClientError> queue = readable_queue(ctx, *name);
   if (!queue) return queue.error();
-  amqp::Table converted = method.arguments;
-  convert_string_arguments(converted);
   Result<ConsumerArguments, ClientError> arguments =
-      check_consumer_arguments(**queue, ctx.session.vhost_name, converted);
+      check_consumer_arguments(**queue, ctx.session.vhost_name, method.arguments);
   if (!arguments) return arguments.error();
   if (MethodError failure = check_stream_consumer(ctx, method, **queue)) return failure;
   if (MethodError failure = check_partitioned_consumer(ctx, method, **queue, *arguments)) return failure;
@@ -245,11 +259,7 @@ MethodError on(MethodContext& ctx, const amqp::BasicGet& method) {
   // Waiting would hold up the acks that end the limit.
   if (!method.no_ack && is_at_unacked_limit(ctx.session, ctx.channel, ctx.step)) return on_get_reply(ctx, none);
   expect_acks(ctx, **queue, 1);
-  if ((*queue)->is_partition()) {
-    const PartitionGet result = get_from_partitions(ctx, **queue, method.no_ack);
-    if (result == PartitionGet::unavailable) return unavailable_for_get(ctx, *name);
-    return result == PartitionGet::empty ? on_get_reply(ctx, none) : MethodError();
-  }
+  if ((*queue)->is_partition()) return get_partitioned(ctx, **queue, method.no_ack);
   ctx.request(**queue, get_request(ctx, **queue, method.no_ack));
   return {};
 }

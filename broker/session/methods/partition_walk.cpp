@@ -30,7 +30,10 @@ bool ask(MethodContext& ctx, const QueueDefinition& first, std::size_t number, c
   const bool is_silent =
       partition->owner != ctx.session.self.node && !ctx.step.catalog.node_reachable(partition->owner);
   const bool is_removal = std::holds_alternative<Purge>(request) || std::holds_alternative<Delete>(request);
-  if (is_silent && !is_removal && !ctx.channel.partitions->walk->awaits_unresponsive) return false;
+  if (is_silent && !is_removal) {
+    ctx.channel.partitions->walk->has_unresponsive = true;
+    return false;
+  }
   ctx.channel.partitions->walk->asked = number;
   ctx.channel.partitions->walk->asked_queue = partition->ref.id;
   if (is_removal)
@@ -59,7 +62,6 @@ void continue_last_get(MethodContext& ctx, const QueueDefinition& first) {
   std::optional<PartitionWalk> last = std::exchange(state.last_get, std::nullopt);
   if (!last || last->queue != first.ref.id || ctx.step.now.instant_ms - last->began_at >= kCountsValidFor_ms) return;
   last->is_continued = true;
-  last->awaits_unresponsive = false;
   state.walk = std::move(last);
 }
 
@@ -107,12 +109,13 @@ PartitionGet get_from_partitions(MethodContext& ctx, const QueueDefinition& firs
     walk.is_incomplete = true;
   }
   if (!walk.is_continued && !walk.is_incomplete) return PartitionGet::empty;
-  if (!walk.is_continued && walk.awaits_unresponsive) return PartitionGet::unavailable;
+  if (!walk.is_continued && (walk.has_unresponsive || walk.is_repeated)) {
+    const PartitionGet result = walk.has_unresponsive ? PartitionGet::unresponsive : PartitionGet::unavailable;
+    state.walk.reset();
+    return result;
+  }
   // Only fresh counts of all partitions may show that the queue is empty.
-  walk = {.queue = first.ref.id,
-          .ready = {},
-          .began_at = ctx.step.now.instant_ms,
-          .awaits_unresponsive = !walk.is_continued};
+  walk = {.queue = first.ref.id, .ready = {}, .began_at = ctx.step.now.instant_ms, .is_repeated = !walk.is_continued};
   return get_from_partitions(ctx, first, no_ack);
 }
 

@@ -27,11 +27,12 @@ std::optional<std::uint64_t> collect_agreements(MethodContext& ctx, const QueueD
 bool is_collecting_agreements(const Channel& channel, const QueueDefinition& first);
 
 enum class PartitionGet : std::uint8_t {
-  requested,    // the channel waits for a partition
-  empty,        // every partition has answered, and none delivers a message
-  unavailable,  // none delivers a message, but not all can answer
+  requested,     // the channel waits for a partition
+  empty,         // every partition has answered, and none delivers a message
+  unresponsive,  // none delivers a message, but one is on an unresponsive node
+  unavailable,   // none delivers a message, but one is down or cannot serve
 };
-// Asks the partitions that have messages in turn. Waits for unresponsive nodes only if the others have none.
+// Asks the partitions that have messages in turn.
 PartitionGet get_from_partitions(MethodContext& ctx, const QueueDefinition& first, bool no_ack);
 
 // Whether one of these functions has sent the pending request.

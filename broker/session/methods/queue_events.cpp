@@ -22,11 +22,19 @@ namespace {
 // A window update covers at least this many bytes, so that a queue gets one for many deliveries.
 constexpr std::int64_t kWindowUpdateBytesMin = limits::kConsumerWindowBytes / 4;
 
-// The headers that the broker adds to a stored message, beginning with the least important.
+// The headers that the broker adds to a message, beginning with the least important.
 constexpr std::string_view kBrokerHeaders[] = {
-    "x-routed-by",         "timestamp_in_ms",      "x-last-death-exchange",
-    "x-last-death-queue",  "x-last-death-reason",  "x-first-death-exchange",
-    "x-first-death-queue", "x-first-death-reason", "x-death",
+    "x-routed-by",
+    "timestamp_in_ms",
+    "x-last-death-exchange",
+    "x-last-death-queue",
+    "x-last-death-reason",
+    "x-first-death-exchange",
+    "x-first-death-queue",
+    "x-first-death-reason",
+    "x-delivery-count",
+    "x-stream-offset",
+    "x-death",
 };
 
 // A content header cannot be split, and a client closes the connection on a frame that is too large.
@@ -36,8 +44,8 @@ bool fits_in_frame(const SessionState& session, std::string_view properties) {
 
 // Omits as many of the broker's headers as a frame requires. If even the publisher's own properties are too large, all
 // are delivered, as in RabbitMQ.
-std::string_view without_broker_headers(MethodContext& ctx, const Message& message) {
-  Result<amqp::Properties, amqp::DecodeError> decoded = amqp::decode_properties(message.properties());
+std::string_view without_broker_headers(MethodContext& ctx, const Message& message, std::string_view properties) {
+  Result<amqp::Properties, amqp::DecodeError> decoded = amqp::decode_properties(properties);
   if (!decoded) return message.properties();
   ByteBuffer& encoded = ctx.step.properties;
   for (const std::string_view name : kBrokerHeaders) {
@@ -79,16 +87,14 @@ void on_delivery(MethodContext& ctx, Delivery& delivery) {
 
 std::string_view delivered_properties(MethodContext& ctx, const Message& message, CounterKind kind,
                                       std::uint64_t counter) {
-  if (!fits_in_frame(ctx.session, message.properties())) [[unlikely]]
-    return without_broker_headers(ctx, message);
-  if (kind == CounterKind::none) [[likely]]
-    return message.properties();
-  ByteBuffer& properties = ctx.step.properties;
-  properties.clear();
-  amqp::copy_with_header(message.properties(),
-                         kind == CounterKind::delivery_count ? "x-delivery-count" : "x-stream-offset",
-                         static_cast<std::int64_t>(counter), properties);
-  return fits_in_frame(ctx.session, properties.view()) ? properties.view() : message.properties();
+  std::string_view properties = message.properties();
+  if (kind != CounterKind::none) [[unlikely]] {
+    ctx.step.properties.clear();
+    amqp::copy_with_header(properties, kind == CounterKind::delivery_count ? "x-delivery-count" : "x-stream-offset",
+                           static_cast<std::int64_t>(counter), ctx.step.properties);
+    properties = ctx.step.properties.view();
+  }
+  return fits_in_frame(ctx.session, properties) ? properties : without_broker_headers(ctx, message, properties);
 }
 
 void write_delivery(MethodContext& ctx, ChannelConsumer& consumer, const Delivery& delivery) {

@@ -142,11 +142,6 @@ RequestStep counted_list_step(const ApiRequest& request, JsonMap arguments, cons
   }
   if (context.app_running && PageSelection::applies(request.query))
     return list_page(request, query, columns_in(arguments), context);
-  // count_objects() adds this column too, so the operation need not ask the shards.
-  if (JsonValue* columns = arguments.if_contains("columns"); columns != nullptr && columns->is_array()) {
-    JsonList& names = columns->get_array();
-    names.erase(std::remove(names.begin(), names.end(), JsonValue("memory_charged")), names.end());
-  }
   return and_then(first_step(operation, std::move(arguments), context), [query](AdminResult listed) -> RequestStep {
     if (!listed) return listed;
     return count_objects(query, std::move(listed->as_array()));

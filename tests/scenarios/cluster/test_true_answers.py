@@ -61,7 +61,7 @@ def test_queues_that_make_a_stop_unsafe_are_named(cluster):
     """cluster_report and await_online_quorum_plus_one name the queues that need the node."""
     a, _, _ = cluster.form("disc", "disc", "disc")
     a.declare(queue="alone", durable=True, arguments=QUORUM | {"x-quorum-initial-group-size": 2})
-    a.ctl("cluster_report", output="This includes queue 'alone' in vhost '/'.")
+    a.ctl("cluster_report", output="Queues at risk include queue 'alone' in vhost '/'.")
     a.ctl("await_online_quorum_plus_one", "--timeout", "1", exit_code=69, output="queue 'alone'")
 
 
@@ -98,3 +98,14 @@ def test_new_queue_is_not_listed_as_unresponsive(cluster):
         for number in itertools.takewhile(lambda _: not listing.done(), itertools.count()):
             a.declare(queue=f"new{number}")
         assert listing.result() == []
+
+
+@pytest.mark.parametrize("first_to_fail", ["owner", "mirror"])
+def test_stopped_node_does_not_trust_its_in_sync_set(cluster, first_to_fail):
+    """forget_cluster_node --offline requires --accept-loss, because the other node may have continued alone."""
+    owner, mirror = healthy(cluster, "disc", "disc")
+    stale, last = (owner, mirror) if first_to_fail == "owner" else (mirror, owner)
+    stale.kill()
+    fill(last, [b"newer"], "kept")
+    last.kill()
+    stale.ctl("forget_cluster_node", "--offline", last.name, exit_code=69, output="has run since this node stopped")

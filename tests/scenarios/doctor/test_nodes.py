@@ -88,6 +88,7 @@ def test_lost_node_with_queues_is_removed_with_a_warning(cluster):
     c.kill()
     cluster.await_running(a, b)
     repair(a, "node_down", 1, loses=True)
+    assert "Queue 'own' in vhost '/' was deleted with its messages" in a.log()
 
 
 def test_lost_node_of_a_pair_is_removed_without_a_warning(cluster):

@@ -181,13 +181,17 @@ def test_a_removed_node_leaves_empty_partitions(cluster):
 def test_get_never_reports_unreachable_messages_as_empty(cluster):
     """basic.get serves the other partitions, then waits for an unresponsive node, and fails for one that is down."""
     a, b, c = cluster.form("disc", "disc", "disc")
-    fill(a, declare(a, 3), delivery_mode=2)
+    keys = declare(a, 3)
+    fill(a, keys, delivery_mode=2)
     channel = a.channel()
     c.freeze()
     wait_for(lambda: a.running() == "ab")
     assert channel.get("q") and channel.get("q")
     channel.send("basic.get", queue="q", no_ack=True)
     channel.expect_silence()
+    fill(a, keys[:1], first=1)
+    channel.expect("basic.get-ok")
+    channel.send("basic.get", queue="q", no_ack=True)
     c.thaw_and_rejoin()
     channel.expect("basic.get-ok")
     assert channel.get("q") is None

@@ -69,7 +69,7 @@ def test_an_operator_works_on_a_loaded_cluster(cluster):
     browser.see(f"{c.name} in sync", "will be unavailable")
     c.kill()
     browser.see(
-        f"Node {c.name} is down", "To start it, use", "This destroys its queues (1)", f"failed over from {c.name}"
+        f"Node {c.name} is down", "To start it, use", "This destroys the messages of its queues (1)", f"failed over from {c.name}"
     )
     browser.resize(375, 740)
     for page, link in [

@@ -49,7 +49,10 @@ TEST_CASE_FIXTURE(Federating,
   federate(a, "b", 1, "^x$");
   b.call(amqp::ExchangeDelete{.exchange = "x"});
   SUBCASE("at once") {}
-  SUBCASE("much later") { pass(70'000); }
+  SUBCASE("much later") {
+    pass(70'000);
+    CHECK(a.links().at(0).state == LinkState::running);
+  }
   b.call(amqp::ExchangeDeclare{.exchange = "x", .type = "topic", .durable = true});
   pass(35'000);
   for (const char* key : {"1", "2"}) b.publish("x", key, key);

@@ -76,9 +76,9 @@ TEST_CASE("of a result with a message only the message is printed, and JSON has 
 
 TEST_CASE("an error of the node goes to standard error, and the exit code is the node's") {
   FakeNode node = node_returning(AdminError{"User \"x\" does not exist", 67, "no_such_user", {}});
-  const ToolOutput printed = run_line(node, "delete_user x");
+  const ToolOutput printed = run_line(node, "clear_password x -q");
   CHECK(printed.code == 67);
-  CHECK(printed.out == "Deleting user \"x\" ...\n");
+  CHECK(printed.out.empty());
   CHECK(printed.err == "Error:\nUser \"x\" does not exist\n");
 }
 

@@ -33,7 +33,7 @@ TEST_CASE("users") {
   check(node, "authenticate_user bob new -q", 65, "",
         "Error: failed to authenticate user \"bob\"\nuser 'bob' - invalid credentials\n");
   check(node, "delete_user bob", 0, "Deleting user \"bob\" ...\n");
-  check(node, "delete_user bob", 67, "Deleting user \"bob\" ...\n", "Error:\nUser \"bob\" does not exist\n");
+  check(node, "delete_user bob", 0, "Deleting user \"bob\" ...\n", "Warning: User \"bob\" does not exist\n");
   CHECK(node.run("add_user carol", "typed").code == 0);
   CHECK(node.run("authenticate_user carol", "typed").code == 0);
 }

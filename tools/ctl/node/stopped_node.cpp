@@ -37,7 +37,7 @@ Result<manage::ForgottenNode, manage::AdminError> check_forget(const JsonMap& ar
   if (node == nullptr) return manage::admin_error(cluster::membership_error(MembershipErrorKind::not_a_cluster_node));
   if (node->name == saved.identity().name)
     return manage::invalid_argument("a node cannot forget itself; run the command on a node that stays in the cluster");
-  const auto loss = cluster::loss_by_removal(saved.catalog(), node->id);
+  const auto loss = cluster::loss_by_offline_removal(saved.catalog(), node->id);
   if (loss && !flag_of(arguments, "accept_loss")) return manage::admin_error(*loss);
   return manage::ForgottenNode{node->id, node->incarnation};
 }

@@ -168,7 +168,7 @@ TEST_CASE("keys outlast a change of the window, but not the end of deduplication
 TEST_CASE("keys do not return when their source is changed and changed back") {
   QueueFixture fixture(deduplicating({.ttl_ms = 100}));
   publish_letters(fixture, "a");
-  fixture.apply_settings(deduplicating({.header = "other", .ttl_ms = 100}));
+  fixture.apply_settings({.durable = true, .deduplication = DeduplicationSettings{.header = "other", .ttl_ms = 100}});
   fixture.apply_settings(deduplicating({.ttl_ms = 100}));
   publish_letters(fixture, "aa");
   CHECK(fixture.get_all() == "a a");

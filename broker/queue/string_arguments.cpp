@@ -1,4 +1,4 @@
-#include "broker/session/checks/string_arguments.hpp"
+#include "broker/queue/string_arguments.hpp"
 
 #include <charconv>
 #include <cstdint>
@@ -7,11 +7,11 @@
 
 #include "broker/definitions/deduplication_names.hpp"
 
-namespace warren::broker::session {
+namespace warren::broker {
 namespace {
 
-constexpr std::string_view kConvertedArguments[] = {kDeduplicationSwitch, kCacheTtl, kCacheSize, "x-delivery-limit",
-                                                    "x-consumer-timeout"};
+constexpr std::string_view kConvertedArguments[] = {
+    kDeduplicationSwitch, kCacheTtl, kCacheSize, "x-delivery-limit", "x-consumer-timeout", "x-stream-match-unfiltered"};
 
 std::optional<amqp::Value> value_in_string(std::string_view text) {
   if (text == "true" || text == "false") return amqp::Value(text == "true");
@@ -32,4 +32,4 @@ void convert_string_arguments(amqp::Table& arguments, const amqp::Table* stored)
   }
 }
 
-}  // namespace warren::broker::session
+}  // namespace warren::broker

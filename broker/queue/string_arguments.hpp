@@ -4,11 +4,11 @@
 
 #include "amqp/table.hpp"
 
-namespace warren::broker::session {
+namespace warren::broker {
 
 // Converts those strings of a declaration or basic.consume to integers and booleans. Leaves a string that is neither
 // for the usual checks to refuse. `stored`: the arguments of the existing queue, or null. A string that it contains
 // stays, so that the declaration remains equivalent.
 void convert_string_arguments(amqp::Table& arguments, const amqp::Table* stored = nullptr);
 
-}  // namespace warren::broker::session
+}  // namespace warren::broker
