@@ -15,8 +15,8 @@ namespace warren::broker {
 class UpcomingDead {
  public:
   static bool is_scattered(const DeadList& list);
-  // Takes the first positions of the list, if it is scattered and its front is not upcoming already. `message_bytes`:
-  // the mean size of its messages in memory. Requires: the list is not empty.
+  // Marks the next messages of a scattered list as upcoming, unless its first one already is. `message_bytes`: the mean
+  // memory size of a message. Requires: the list is not empty.
   void look_ahead(const DeadList& list, std::size_t message_bytes);
   // Returns the upcoming positions at first..last, for a chunk that has been read.
   std::vector<Position> on_chunk_read(Position first, Position last);

@@ -5,7 +5,8 @@ import urllib.parse
 
 import pytest
 
-from tests.support.api import EVERYTHING, Api, names, quote
+from tests.support.api import EVERYTHING, Api, metric, names, quote
+from tests.support.clients import confirming
 from tests.support.operated import operated, tool
 from tests.support.paths import CACHE
 from tests.support.requirements import require_file
@@ -175,3 +176,17 @@ def test_helm_probes_follow_the_health(cluster):
     node.ctl("set_vm_memory_high_watermark", "0")
     wait_for(lambda: "memory" in node.ctl("alarms").lower(), what="the alarm")
     tool(*shell, readiness, exit_code=69)
+
+
+def test_metrics_break_down_the_messages_of_a_queue(cluster):
+    """The metrics for message sizes, persistence and the head's timestamp count a ready and an unacked message."""
+    (node,) = operated(cluster, ("rabbit",))
+    channel = confirming(node.channel())
+    channel.queue(queue="q", durable=True)
+    channel.publish_confirmed("q", bytes(10), timestamp=1000)
+    channel.publish_confirmed("q", bytes(10), timestamp=2000, delivery_mode=2)
+    channel.get("q", no_ack=False)
+    expected = {"ready_ram": 1, "unacked_ram": 1, "ram": 2, "persistent": 1, "paged_out": 0, "paged_out_bytes": 0}
+    expected |= {"bytes": 20, "unacked_bytes": 10, "ram_bytes": 20, "persistent_bytes": 10}
+    assert {name: metric(node, f"rabbitmq_queue_messages_{name}") for name in expected} == expected
+    assert metric(node, "rabbitmq_queue_head_message_timestamp") == 2000
