@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/text/utf8.hpp"
 #include "base/text/words.hpp"
 #include "broker/catalog/assignment/mirror_spec.hpp"
 #include "broker/catalog/assignment/moves.hpp"
@@ -17,7 +18,7 @@ namespace {
 constexpr std::size_t kNamedQueuesMax = 5;
 
 void name_at_risk(const broker::Catalog& catalog, const broker::QueueDefinition& queue, NodeQueues& held) {
-  if (held.at_risk.size() < kNamedQueuesMax) held.at_risk.push_back(queue_phrase(catalog, queue));
+  if (held.at_risk.size() < kNamedQueuesMax) held.at_risk.push_back(printable_text(queue_phrase(catalog, queue)));
 }
 
 void count_members(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
@@ -122,8 +123,11 @@ std::map<NodeId, NodeQueues> count_node_queues(const broker::Catalog& catalog) {
   return all;
 }
 
-JsonMap cluster_report(const ClusterStatus& cluster, const broker::Catalog& catalog, JsonList timeline) {
-  const std::map<NodeId, NodeQueues> node_queues = count_node_queues(catalog);
+JsonMap cluster_report(const ClusterStatus& cluster, const broker::Catalog& catalog, JsonList timeline,
+                       bool names_queues) {
+  std::map<NodeId, NodeQueues> node_queues = count_node_queues(catalog);
+  if (!names_queues)
+    for (auto& [node, held] : node_queues) held.at_risk.clear();
   JsonList nodes;
   std::string text;
   for (const MemberStatus& member : cluster.members) {

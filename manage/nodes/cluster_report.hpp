@@ -42,6 +42,8 @@ std::map<NodeId, NodeQueues> count_node_queues(const broker::Catalog& catalog);
 std::string_view member_state(const MemberStatus& member);
 
 // Returns "node", "leader", "nodes", "timeline" and "message". `timeline`: maps of "time" and "text".
-JsonMap cluster_report(const ClusterStatus& cluster, const broker::Catalog& catalog, JsonList timeline);
+// `names_queues`: the user may see the queues of all vhosts.
+JsonMap cluster_report(const ClusterStatus& cluster, const broker::Catalog& catalog, JsonList timeline,
+                       bool names_queues);
 
 }  // namespace warren::manage

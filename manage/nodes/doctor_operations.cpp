@@ -147,7 +147,9 @@ RequestStep connection_problems(const JsonMap& arguments, const AdminContext&) {
 RequestStep report_with_timeline(const Rows& rows, const JsonMap&, const AdminContext& context) {
   JsonList timeline;
   for (const Row& row : rows) timeline.emplace_back(row.cells);
-  return AdminResult(JsonValue(cluster_report(context.cluster_status(), context.catalog, std::move(timeline))));
+  const bool sees_all = has_tag(context, RequiredTag::administrator);
+  return AdminResult(
+      JsonValue(cluster_report(context.cluster_status(), context.catalog, std::move(timeline), sees_all)));
 }
 
 RequestStep report_cluster(const JsonMap&, const AdminContext&) {

@@ -31,7 +31,8 @@ function alarmSentences(nodes) {
  */
 export function troubleView({ nodes = [], has_majority: hasMajority = true, has_disc_node: hasDiscNode = true, is_decommissioned: hasLeft }, unanswered, hasAdvice) {
   // It no longer receives heartbeats, so all other nodes seem to be down.
-  if (hasLeft) return m("p.trouble.warning", m("strong", "This node has left the cluster."), " Open the management UI of another node.");
+  // Mithril removes all classes from an element that it reuses if only the earlier one had the attribute `class`.
+  if (hasLeft) return m("p.trouble", { class: "warning" }, m("strong", "This node has left the cluster."), " Open the management UI of another node.");
   const faults = [
     ...stateSentences(nodes, "down", "down"),
     ...stateSentences(nodes, "unresponsive", "unresponsive"),

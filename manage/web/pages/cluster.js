@@ -22,7 +22,7 @@ function memberView(member, leader) {
     m("p", `Queues: ${count(member.queues)}. Mirrors in sync: ${count(member.mirrors_in_sync)} of ${count(member.mirrors)}.`),
     stop && [
       m("h3", "Stopping this node ", stop.safe ? badge("safe", "good") : badge("not safe", "warning")),
-      m("ul", stop.effects.map((effect) => m("li", effect))),
+      m("ul", stop.effects.map((effect) => m("li", text(effect)))),
     ],
     !isAbsent(member) && maintenanceButton(member.name, member.state === "maintenance"));
 }

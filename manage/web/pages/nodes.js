@@ -20,7 +20,7 @@ export function maintenanceButton(node, isDrained) {
     const consequence = nodesIn("running").some((other) => other !== node)
       ? "It will close its client connections and transfer its replicated queues to other nodes."
       : "It is the last node that serves clients. All clients will be disconnected, and none can connect until you revive a node.";
-    const risks = stop?.safe === false ? ["If you stop it now:", ...stop.effects] : [];
+    const risks = stop?.safe === false ? ["If you stop it now:", ...stop.effects.map(text)] : [];
     return [`Put ${node} into maintenance mode? ${consequence}`, ...risks].join("\n");
   }
   return hasTag("administrator") && m("p.buttons", isDrained

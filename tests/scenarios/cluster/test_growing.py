@@ -73,7 +73,9 @@ def move(node, words, victims):
     for victim in victims:
         wait_for(lambda: placement(node)["moves"] or is_at_rest(node), 60, "a move is in progress")
         victim.kill()
-        victim.start(within=60)
+        victim.launch()
+        # A decommission can end before its node serves clients again.
+        wait_for(lambda one=victim: one.serves() or "has been decommissioned" in one.log(), 60, "the victim is back")
     wait_for(lambda: is_at_rest(node), MOVES_WITHIN, f"{words[0]} has ended")
 
 

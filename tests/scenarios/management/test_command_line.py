@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 
-from tests.support.api import single
+from tests.support.api import Api, single
 from tests.support.mirrored import mirrored
 from tests.support.paths import BUILD
 from tests.support.waiting import wait_for
@@ -251,3 +251,12 @@ def test_mirror_columns_have_both_names(cluster):
     a, _ = mirrored(cluster, "disc", "disc")
     (row,) = a.rows("list_queues", "slave_pids", "mirror_pids", "synchronised_mirror_pids")
     assert len(row["slave_pids"]) == 1 and row["mirror_pids"] == row["synchronised_mirror_pids"] == row["slave_pids"]
+
+
+def test_cluster_report_names_queues_only_to_administrators(cluster):
+    """A monitoring user learns how many queues a stop would affect, but not their names."""
+    api = single(cluster)
+    api.node.declare(queue="secret", durable=True)
+    api.user("watcher", "monitoring")
+    assert "secret" in str(api.get("cluster"))
+    assert "secret" not in str(Api(api.node, "watcher:watcher").get("cluster"))

@@ -9,7 +9,7 @@ import pytest
 from tests.support.clients import PERSISTENT, confirming
 from tests.support.doctor import find
 from tests.support.load import History, Publisher
-from tests.support.mirrored import await_members, await_mirrors, await_owner, drained, numbered, policy, queue_nodes, serves
+from tests.support.mirrored import await_members, await_mirrors, drained, numbered, policy, queue_nodes, serves
 from tests.support.waiting import wait_for
 
 PLUGIN_MODE = {"x-message-deduplication": True, "x-deduplication-property": "message-id"}
@@ -76,7 +76,8 @@ def test_survivor_of_a_pair_remembers_confirmed_keys(cluster, partner, victim):
     send(a, numbered(50))
     lost, survivor = (a, b) if victim == "owner" else (b, a)
     lost.kill()
-    await_owner(survivor, survivor)
+    # Publishes from before the survivor continues alone may be enqueued twice (docs/known-issues.md, entry 86).
+    await_mirrors(survivor, survivor.short, "")
     send(survivor, numbered(60))
     assert drained(survivor) == numbered(60)
 
