@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from tests.support.amqp.expectations import unique
+from tests.support.amqp.expectations import check_error, unique
 from tests.support.amqp.frames import plain_response
 from tests.support.waiting import wait_for
 
@@ -284,12 +284,21 @@ def test_user_limits_connections(broker):
     """Connecting fails with 530 if the user has reached its connection limit."""
     user = User(broker)
     broker.ctl("set_user_limits", user.name, '{"max-connections":1}')
-    connection = broker.raw()
-    connection.login(response=plain_response(user.name, "secret"))
-    connection.tune()
-    connection.send_method(0, "connection.open", virtual_host="/")
+
+    def refusal():
+        """The shards share their counts with a short delay (docs/known-issues.md, entry 132)."""
+        connection = broker.raw()
+        connection.login(response=plain_response(user.name, "secret"))
+        connection.tune()
+        connection.send_method(0, "connection.open", virtual_host="/")
+        reply = connection.next_on(0)
+        if reply.name == "connection.close":
+            return reply
+        connection.close()
+        return None
+
     text = f"connection refused for user '{user.name}': user connection limit (1) is reached"
-    connection.expect_connection_error(530, text, of=(10, 40))
+    check_error(wait_for(refusal), "connection.close", 530, text, (10, 40))
     broker.ctl("clear_user_limits", user.name, "max-connections")
     broker.connect(response=plain_response(user.name, "secret"))
 
