@@ -15,7 +15,6 @@ namespace {
 constexpr std::string_view kStreamArguments[] = {
     "x-stream-offset",
     "x-stream-filter",
-    "x-stream-match-unfiltered",
 };
 
 std::unique_ptr<Queue> make_fifo_queue(QueueRef ref, const QueueSettings& settings, const Now& now) {
