@@ -14,12 +14,13 @@ constexpr std::uint32_t kBackoffMax = 63;
 
 }  // namespace
 
-std::int64_t GroupCommit::begin_at(std::int64_t now_us) {
+std::int64_t GroupCommit::begin_at(std::int64_t now_us, bool has_bystanders) {
   if (is_complete()) return now_us;
   if (pause_.ends_us != 0) return pause_.ends_us;
+  if (latency_us_ < kSlowDisk_us) return has_bystanders ? std::max(now_us, ended_us_ + kBystanderPause_us) : now_us;
   // After an idle time, nothing suggests that the publishers of the last fsync will send more.
   const bool follows_last_sync = now_us - ended_us_ < latency_us_;
-  if (latency_us_ < kSlowDisk_us || syncs_to_skip_ != 0 || !follows_last_sync) return now_us;
+  if (syncs_to_skip_ != 0 || !follows_last_sync) return now_us;
   pause_ = {now_us, now_us + latency_us_ / 2, pending_items_};
   return pause_.ends_us;
 }

@@ -5,6 +5,9 @@
 // two fsyncs. A short pause merges the groups. PostgreSQL's commit_delay and InnoDB's group commit work the same way.
 //
 // A pause only delays publishers that send at their own pace, so it is repeated only while it pays off.
+//
+// On a fast disk, a steady trickle of messages keeps fsyncs running back to back, each for a few messages. They take
+// CPU time from *bystanders*, clients that do not wait for the disk. Beside such clients, fsyncs pause too.
 #pragma once
 
 #include <cstdint>
@@ -17,12 +20,14 @@ class GroupCommit {
  public:
   // Below this latency, an fsync costs about as much as the round trip that a pause would wait for.
   static constexpr std::int64_t kSlowDisk_us = 600;
+  // The longest pause between two fsyncs of a fast disk beside bystanders.
+  static constexpr std::int64_t kBystanderPause_us = 500;
 
   // Call for every write to the WAL, even one without items.
   void on_write(std::uint64_t items) { pending_items_ += items; }
   // Returns the time until which the due fsync should wait; `now_us` or earlier: it should begin. Ask again when that
   // time has come, or when is_complete() becomes true. Requires: no fsync is running.
-  std::int64_t begin_at(std::int64_t now_us);
+  std::int64_t begin_at(std::int64_t now_us, bool has_bystanders);
   // Whether all the expected items have been written.
   bool is_complete() const { return pending_items_ >= expected_items_; }
   void on_sync_began(std::int64_t now_us);

@@ -96,7 +96,7 @@ void ShardDisk::sync_now() {
 
 bool ShardDisk::pause_for_group() {
   const std::int64_t now_us = clock_us();
-  const std::int64_t begin_us = group_commit_.begin_at(now_us);
+  const std::int64_t begin_us = group_commit_.begin_at(now_us, !is_clustered_ && bystanders_.any(read_instant()));
   if (begin_us <= now_us) return false;
   is_pausing_ = true;
   pause_timer_.expires_at(steady_clock::time_point(microseconds(begin_us)));

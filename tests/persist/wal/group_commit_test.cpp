@@ -26,6 +26,7 @@ class Model {
   void add_stream(std::int64_t interval_us) {
     for (std::int64_t at_us = 0; at_us < kSyncs * latency_us_; at_us += interval_us) arrivals_.insert({at_us, kNever});
   }
+  void add_bystander() { has_bystanders_ = true; }
 
   // Returns the mean time from the write of an item to its confirm, in fsyncs.
   double run() {
@@ -37,6 +38,7 @@ class Model {
     return static_cast<double>(waited_us_) / static_cast<double>(confirmed_ * latency_us_);
   }
   std::int64_t paused_us() const { return paused_us_; }
+  std::int64_t syncs() const { return syncs_; }
   std::int64_t limiting_latency_us() const { return group_commit_.limiting_latency_us(); }
 
  private:
@@ -60,13 +62,14 @@ class Model {
 
   void pause() {
     const std::int64_t began_us = now_us_;
-    for (std::int64_t ends_us = 0; (ends_us = group_commit_.begin_at(now_us_)) > now_us_;)
+    for (std::int64_t ends_us = 0; (ends_us = group_commit_.begin_at(now_us_, has_bystanders_)) > now_us_;)
       write_until(arrivals_.empty() ? ends_us : std::min(ends_us, arrivals_.begin()->at_us));
     paused_us_ += now_us_ - began_us;
   }
 
   void fsync() {
     group_commit_.on_sync_began(now_us_);
+    ++syncs_;
     const std::vector<Item> covered = std::exchange(written_, {});
     write_until(now_us_ + latency_us_);
     group_commit_.on_sync_ended(now_us_, 0, latency_us_);
@@ -87,6 +90,8 @@ class Model {
   std::int64_t waited_us_ = 0;
   std::int64_t paused_us_ = 0;
   std::int64_t confirmed_ = 0;
+  std::int64_t syncs_ = 0;
+  bool has_bystanders_ = false;
 };
 
 }  // namespace
@@ -120,6 +125,25 @@ TEST_CASE("on a fast disk nobody waits") {
   model.add_window(100, 50);
   model.run();
   CHECK(model.paused_us() == 0);
+}
+
+TEST_CASE("beside a bystander, a trickle of messages needs fewer fsyncs of a fast disk") {
+  constexpr std::int64_t kLatency_us = 150;
+  Model alone(kLatency_us);
+  Model beside(kLatency_us);
+  beside.add_bystander();
+  for (Model* model : {&alone, &beside}) model->add_stream(40);
+  alone.run();
+  CHECK(beside.run() * kLatency_us < GroupCommit::kBystanderPause_us + 2 * kLatency_us);
+  CHECK(3 * beside.syncs() < alone.syncs());
+}
+
+TEST_CASE("a bystander does not delay a publisher that waits for its confirms") {
+  Model model(150);
+  model.add_bystander();
+  SUBCASE("one confirm in flight") { model.add_window(1, 50); }
+  SUBCASE("many confirms in flight") { model.add_window(20, 50); }
+  CHECK(model.run() < 1.1);
 }
 
 TEST_CASE("pauses that do not pay off become rare") {
