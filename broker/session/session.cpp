@@ -291,12 +291,12 @@ void Session::on_peer_change(const PeerChange& change, SessionContext& context) 
   }
 }
 
-void Session::repeat_gets(SessionContext& context) {
-  session_.repeat_gets_at = kNever;
+void Session::poll_partitions(SessionContext& context) {
+  session_.poll_partitions_at = kNever;
   std::vector<ChannelRef> waiting;
   for_each_channel([&](const Channel& channel) {
-    if (channel.awaiting == ChannelWait::cluster && channel.method_id == amqp::BasicGet::id)
-      waiting.push_back(channel.ref);
+    const bool may_count = channel.method_id == amqp::BasicGet::id || channel.method_id == amqp::QueueDeclare::id;
+    if (channel.awaiting == ChannelWait::cluster && may_count) waiting.push_back(channel.ref);
   });
   for (const ChannelRef ref : waiting)
     if (Channel* channel = channels_.find_open(ref); channel != nullptr && running())
@@ -408,7 +408,7 @@ void Session::tick(SessionContext& context) {
   if (timers_.take_login_due(now) && state_ == State::handshake && !wants_close_)
     continue_handshake(handshake_.on_delay_over(session_, context), context);
   if (timers_.take_token_ended(now) && !wants_close_) on_token_ended(context);
-  if (session_.repeat_gets_at <= now) repeat_gets(context);
+  if (session_.poll_partitions_at <= now) poll_partitions(context);
   if (expired == Expired::deadline || expired == Expired::unread_output) return;
   if (timers_.take_heartbeat_due(now) && session_.pending_output_bytes() == 0)
     amqp::append_heartbeat(session_.output.bytes());

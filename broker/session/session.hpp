@@ -110,7 +110,7 @@ class Session {
   bool wants_turn() const { return wants_turn_; }
   // Close the socket without waiting for the output, which the client does not read.
   bool wants_abort() const { return wants_abort_; }
-  Instant next_deadline() const { return std::min(timers_.next(), session_.repeat_gets_at); }
+  Instant next_deadline() const { return std::min(timers_.next(), session_.poll_partitions_at); }
   const SessionState& session_state() const { return session_; }
   std::size_t channels() const { return channels_.size(); }
   bool running() const { return state_ == State::running; }
@@ -162,8 +162,9 @@ class Session {
     guard_exceptions(work, [&](std::string_view description) { abort_after_exception(description, context); });
   }
 
+  // Repeats the methods that may be waiting for an unresponsive partition.
+  void poll_partitions(SessionContext& context);
   // Runs the channel's method again if it is in ChannelWait::cluster.
-  void repeat_gets(SessionContext& context);
   void end_cluster_wait(Channel& channel, SessionContext& context);
 
   void process(std::string_view bytes, SessionContext& context);

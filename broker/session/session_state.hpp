@@ -132,7 +132,7 @@ struct SessionState {
   std::uint32_t channels_opened = 0;                 // the serial number of the last one
   std::uint32_t consumers_opened = 0;                // last consumer id
   std::uint32_t shortest_ack_limit_ms = UINT32_MAX;  // of all consumers so far that have had their own limit
-  Instant repeat_gets_at = kNever;                   // when the basic.get requests that wait for the cluster run again
+  Instant poll_partitions_at = kNever;               // when methods that wait for a partition run again
   // Consumers of partitioned queues, each times the partitions of its queue. Null: there has never been one.
   std::shared_ptr<std::size_t> partition_subscriptions;
   std::uint32_t counted_channels = 0;     // as last reported by count_channels()

@@ -97,7 +97,7 @@ struct PartitionWalk {
   bool is_continued = false;         // the counts are left from the basic.get before this one
   bool is_incomplete = false;        // a partition was skipped, or could not answer
   bool has_unresponsive = false;     // a partition was skipped because its node is unresponsive
-  bool is_repeated = false;          // an incomplete walk of the same basic.get has preceded this one
+  bool is_repeated = false;          // an incomplete walk of the same method has preceded this one
 };
 
 // Exists from the first use of a partitioned queue on.

@@ -242,6 +242,12 @@ ClientError owner_down_error(const MethodContext& ctx, const QueueDefinition& qu
           is_awaited ? ClientError::Cause::owner_awaited : ClientError::Cause::other};
 }
 
+ClientError queue_unavailable_error(const MethodContext& ctx, std::string_view name) {
+  return {amqp::ReplyCode::not_found,
+          describe_queue(name, ctx.session.vhost_name) +
+              " is unavailable: a node that it needs is down or unreachable, or it is suspended or being deleted"};
+}
+
 bool must_await_cluster(const MethodContext& ctx, const ClientError& error) {
   if (is_operator(ctx.session) || ctx.session.is_closed_by_broker) return false;
   if (error.cause == ClientError::Cause::unknown_name)

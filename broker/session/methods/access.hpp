@@ -66,6 +66,8 @@ MethodError check_owner_up(const MethodContext& ctx, const QueueDefinition& queu
 // For a partitioned queue the check above needs one partition, and this one all.
 MethodError check_all_owners_up(const MethodContext& ctx, const QueueDefinition& queue);
 ClientError owner_down_error(const MethodContext& ctx, const QueueDefinition& queue);
+// The error for a method that needs a queue or partition which cannot serve it.
+ClientError queue_unavailable_error(const MethodContext& ctx, std::string_view name);
 // Whether the method in progress must wait and run again (ChannelWait::cluster) instead of failing with this error,
 // because the error may only reflect what this node does not know yet.
 bool must_await_cluster(const MethodContext& ctx, const ClientError& error);

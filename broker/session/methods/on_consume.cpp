@@ -37,24 +37,11 @@ Result<const QueueDefinition*, ClientError> readable_queue(MethodContext& ctx, c
   return find_usable_queue(ctx, name);
 }
 
-ClientError unavailable_for_get(const MethodContext& ctx, std::string_view name) {
-  return {ReplyCode::not_found,
-          describe_queue(name, ctx.session.vhost_name) +
-              " is unavailable: a node that it needs is down or unreachable, or it is suspended or being deleted"};
-}
-
 MethodError get_partitioned(MethodContext& ctx, const QueueDefinition& queue, bool no_ack) {
-  const PartitionGet result = get_from_partitions(ctx, queue, no_ack);
-  if (result == PartitionGet::requested) return {};
-  if (GetReply none; result == PartitionGet::empty) return on_get_reply(ctx, none);
-  ClientError error = unavailable_for_get(ctx, queue.name);
-  if (result == PartitionGet::unresponsive) {
-    // The get waits for that node, and meanwhile polls the other partitions.
-    constexpr Instant kPollEach_ms = 200;
-    error.cause = ClientError::Cause::owner_awaited;
-    ctx.session.repeat_gets_at = std::min(ctx.session.repeat_gets_at, ctx.step.now.instant_ms + kPollEach_ms);
-  }
-  return error;
+  if (const std::optional<PartitionDelay> delay = get_from_partitions(ctx, queue, no_ack))
+    return outcome_of_delay(ctx, queue, *delay);
+  GetReply none;
+  return on_get_reply(ctx, none);
 }
 
 MethodError consume_direct_replies(MethodContext& ctx, const amqp::BasicConsume& method, const std::string& tag) {
@@ -276,7 +263,7 @@ MethodError on_get_reply(MethodContext& ctx, GetReply& answer) {
   if (answer.status != RequestStatus::processed) {
     const QueueDefinition* queue = ctx.step.catalog.queue(answer.queue.id);
     return queue == nullptr ? queue_not_found(method.queue, ctx.session.vhost_name)
-                            : unavailable_for_get(ctx, queue->name);
+                            : queue_unavailable_error(ctx, queue->name);
   }
   if (method.no_ack && !answer.no_ack && !ack_for_client(ctx, answer)) return retry_method(ctx);
   ctx.count(method.no_ack ? &MessageCounts::get_no_ack : &MessageCounts::get);

@@ -45,13 +45,27 @@ bool counts_as_use(const amqp::QueueDeclare& method, const QueueDefinition& queu
   return policy != nullptr && policy->settings.find("expires") != nullptr;
 }
 
+// A passive declaration asks for the counts, so it needs every partition. A regular one must succeed, or clients that
+// reconnect could not use the available partitions. It never reports as empty a queue that may have messages.
+MethodError inspect_partitions(MethodContext& ctx, const amqp::QueueDeclare& method, const QueueDefinition& first) {
+  if (method.passive) {
+    const Result<PartitionTotals, PartitionDelay> totals = count_every_partition(ctx, first);
+    if (!totals) return outcome_of_delay(ctx, first, totals.error());
+    reply_declared(ctx, method, first.name, totals->ready, totals->consumers);
+  } else if (const std::optional<PartitionTotals> totals = count_partitions(ctx, first)) {
+    const bool may_hide_messages = totals->is_incomplete && totals->ready == 0;
+    reply_declared(ctx, method, first.name, may_hide_messages ? 1 : totals->ready, totals->consumers);
+  }
+  return {};
+}
+
 // Asks for the counts of queue.declare-ok.
-void inspect(MethodContext& ctx, const amqp::QueueDeclare& method, const QueueDefinition& queue) {
+MethodError inspect(MethodContext& ctx, const amqp::QueueDeclare& method, const QueueDefinition& queue) {
+  if (queue.is_partition()) return inspect_partitions(ctx, method, queue);
   const bool for_link = ctx.session.client.link == LinkRole::federation;
   const bool is_use = !for_link && counts_as_use(method, queue, ctx.step.catalog);
-  if (!queue.is_partition()) return ctx.request(queue, Inspect{ctx.session.self, ctx.channel.ref, is_use, for_link});
-  if (const std::optional<PartitionTotals> totals = count_partitions(ctx, queue))
-    reply_declared(ctx, method, queue.name, totals->ready, totals->consumers);
+  ctx.request(queue, Inspect{ctx.session.self, ctx.channel.ref, is_use, for_link});
+  return {};
 }
 
 ClientError refuse_deletion(const MethodContext& ctx, std::string_view name, std::string_view reason) {
@@ -68,7 +82,7 @@ MethodError propose_deletion(MethodContext& ctx, const QueueDefinition& queue, s
 
 // A deletion with conditions needs the agreement of every partition (decision 71). After its agreement, a partition
 // accepts a publish only when a veto is committed. So none is asked unless the deletion is likely to succeed: the
-// counts allow it, and the cluster can commit.
+// counts allow it, every partition's node responds, and the cluster can commit.
 MethodError delete_partitioned(MethodContext& ctx, const amqp::QueueDelete& method, const QueueDefinition& queue) {
   const bool has_condition = method.if_unused || method.if_empty;
   if (has_condition)
@@ -220,8 +234,7 @@ MethodError on(MethodContext& ctx, const amqp::QueueDeclare& method) {
       return MethodError();
     }
     if (!queue) return queue.error();
-    if (!ctx.awaits_other_shards()) inspect(ctx, method, **queue);
-    return {};
+    return ctx.awaits_other_shards() ? MethodError() : inspect(ctx, method, **queue);
   }
   Result<std::string, ClientError> name = name_to_declare(ctx, method);
   if (!name) return name.error();
@@ -250,10 +263,9 @@ MethodError on(MethodContext& ctx, const amqp::QueueDeclare& method) {
                                               ctx.step.settings.queue_defaults.relaxes_redeclaration))
     return failure;
   if (ctx.awaits_other_shards()) return {};
-  if (ctx.channel.catalog_reply == ProposalOutcome::changed || lacks_owner(ctx, existing))
-    reply_declared(ctx, method, *name, 0, 0);
-  else
-    inspect(ctx, method, *existing);
+  if (ctx.channel.catalog_reply != ProposalOutcome::changed && !lacks_owner(ctx, existing))
+    return inspect(ctx, method, *existing);
+  reply_declared(ctx, method, *name, 0, 0);
   return {};
 }
 

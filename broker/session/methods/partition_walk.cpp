@@ -9,6 +9,7 @@
 #include "base/check.hpp"
 #include "broker/catalog/assignment/partitions.hpp"
 #include "broker/session/checks/route_targets.hpp"
+#include "broker/session/methods/access.hpp"
 #include "broker/session/methods/handlers.hpp"
 
 namespace warren::broker::session {
@@ -16,6 +17,8 @@ namespace {
 
 // For this time after it has counted all partitions, a channel's next basic.get relies on those counts.
 constexpr Instant kCountsValidFor_ms = 100;
+// A method that waits for an unresponsive partition asks the other partitions again at this interval.
+constexpr Instant kPollEach_ms = 200;
 
 std::uint32_t sum_of(const std::vector<std::uint32_t>& counts) {
   const std::uint64_t sum = std::accumulate(counts.begin(), counts.end(), std::uint64_t{0});
@@ -52,7 +55,7 @@ std::optional<PartitionTotals> ask_all(MethodContext& ctx, const QueueDefinition
     if (ask(ctx, first, walk->ready.size(), request)) return std::nullopt;
     walk->is_incomplete = true;
   }
-  return PartitionTotals{sum_of(walk->ready), walk->consumers};
+  return PartitionTotals{sum_of(walk->ready), walk->consumers, walk->is_incomplete};
 }
 
 // Counting all partitions takes a round trip to each. A client that drains the queue with basic.get would pay that for
@@ -65,11 +68,30 @@ void continue_last_get(MethodContext& ctx, const QueueDefinition& first) {
   state.walk = std::move(last);
 }
 
+// Handles a walk that is incomplete or has used old counts. Returns none if it has prepared another walk, because only
+// fresh counts are conclusive, and a partition that has just moved fails to answer once.
+std::optional<PartitionDelay> repeat_or_end_walk(MethodContext& ctx, const QueueDefinition& first) {
+  std::optional<PartitionWalk>& walk = ctx.channel.partitions->walk;
+  const PartitionWalk last = *std::exchange(walk, std::nullopt);
+  if (!last.is_continued && last.has_unresponsive) return PartitionDelay::unresponsive;
+  if (!last.is_continued && last.is_repeated) return PartitionDelay::unavailable;
+  walk = {.queue = first.ref.id, .ready = {}, .began_at = ctx.step.now.instant_ms, .is_repeated = !last.is_continued};
+  return std::nullopt;
+}
+
 }  // namespace
 
 std::optional<PartitionTotals> count_partitions(MethodContext& ctx, const QueueDefinition& first) {
   const bool for_link = ctx.session.client.link == LinkRole::federation;
   return ask_all(ctx, first, Inspect{ctx.session.self, ctx.channel.ref, false, for_link});
+}
+
+Result<PartitionTotals, PartitionDelay> count_every_partition(MethodContext& ctx, const QueueDefinition& first) {
+  const std::optional<PartitionTotals> totals = count_partitions(ctx, first);
+  if (!totals) return PartitionDelay::requested;
+  if (!totals->is_incomplete) return *totals;
+  if (const std::optional<PartitionDelay> delay = repeat_or_end_walk(ctx, first)) return *delay;
+  return count_every_partition(ctx, first);
 }
 
 std::optional<PartitionTotals> purge_partitions(MethodContext& ctx, const QueueDefinition& first) {
@@ -95,9 +117,9 @@ std::optional<std::uint64_t> collect_agreements(MethodContext& ctx, const QueueD
   return std::nullopt;
 }
 
-PartitionGet get_from_partitions(MethodContext& ctx, const QueueDefinition& first, bool no_ack) {
+std::optional<PartitionDelay> get_from_partitions(MethodContext& ctx, const QueueDefinition& first, bool no_ack) {
   continue_last_get(ctx, first);
-  if (!count_partitions(ctx, first)) return PartitionGet::requested;
+  if (!count_partitions(ctx, first)) return PartitionDelay::requested;
   ChannelPartitions& state = *ctx.channel.partitions;
   PartitionWalk& walk = *state.walk;
   const std::size_t count = first.partitioning->partitions.size();
@@ -105,18 +127,22 @@ PartitionGet get_from_partitions(MethodContext& ctx, const QueueDefinition& firs
     const std::size_t number = (state.next_get + tried) % count;
     const QueueDefinition* partition = ctx.step.catalog.queue(first.partitioning->partitions[number]);
     if (partition == nullptr || walk.ready[number] == 0) continue;
-    if (ask(ctx, first, number, get_request(ctx, *partition, no_ack))) return PartitionGet::requested;
+    if (ask(ctx, first, number, get_request(ctx, *partition, no_ack))) return PartitionDelay::requested;
     walk.is_incomplete = true;
   }
-  if (!walk.is_continued && !walk.is_incomplete) return PartitionGet::empty;
-  if (!walk.is_continued && (walk.has_unresponsive || walk.is_repeated)) {
-    const PartitionGet result = walk.has_unresponsive ? PartitionGet::unresponsive : PartitionGet::unavailable;
-    state.walk.reset();
-    return result;
-  }
-  // Only fresh counts of all partitions may show that the queue is empty.
-  walk = {.queue = first.ref.id, .ready = {}, .began_at = ctx.step.now.instant_ms, .is_repeated = !walk.is_continued};
+  if (!walk.is_continued && !walk.is_incomplete) return std::nullopt;
+  if (const std::optional<PartitionDelay> delay = repeat_or_end_walk(ctx, first)) return delay;
   return get_from_partitions(ctx, first, no_ack);
+}
+
+MethodError outcome_of_delay(MethodContext& ctx, const QueueDefinition& first, PartitionDelay delay) {
+  if (delay == PartitionDelay::requested) return {};
+  ClientError error = queue_unavailable_error(ctx, first.name);
+  if (delay == PartitionDelay::unresponsive) {
+    error.cause = ClientError::Cause::owner_awaited;
+    ctx.session.poll_partitions_at = std::min(ctx.session.poll_partitions_at, ctx.step.now.instant_ms + kPollEach_ms);
+  }
+  return error;
 }
 
 bool add_to_walk(Channel& channel, QueueEvent& reply) {

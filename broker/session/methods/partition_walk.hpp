@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "base/result.hpp"
 #include "broker/session/channel/method_context.hpp"
 
 namespace warren::broker::session {
@@ -13,11 +14,22 @@ namespace warren::broker::session {
 struct PartitionTotals {
   std::uint32_t ready = 0;
   std::uint32_t consumers = 0;
+  bool is_incomplete = false;  // a partition is unavailable, and is not counted
 };
 
-// These return none if the channel waits for a partition. Requires: `first` is partition 0.
+// Why a method that needs an answer from every partition has no result.
+enum class PartitionDelay : std::uint8_t {
+  requested,     // the channel waits for a partition
+  unresponsive,  // a partition is on an unresponsive node
+  unavailable,   // a partition is down or cannot serve
+};
+
+// Counts the available partitions. Returns none while the channel waits for one. Like all functions here, it requires
+// that `first` is partition 0.
 std::optional<PartitionTotals> count_partitions(MethodContext& ctx, const QueueDefinition& first);
-// `ready`: the removed messages.
+// Like count_partitions(), but the totals are never incomplete.
+Result<PartitionTotals, PartitionDelay> count_every_partition(MethodContext& ctx, const QueueDefinition& first);
+// Purges the partitions. Returns none while the channel waits for one, and then the removed messages as `ready`.
 std::optional<PartitionTotals> purge_partitions(MethodContext& ctx, const QueueDefinition& first);
 // Asks each partition to agree to a deletion with conditions. A refusal ends the method. The result is for
 // DeleteQueue::agreed_under. Requires: all owners are up.
@@ -26,14 +38,13 @@ std::optional<std::uint64_t> collect_agreements(MethodContext& ctx, const QueueD
 // Whether collect_agreements() has begun for this queue.
 bool is_collecting_agreements(const Channel& channel, const QueueDefinition& first);
 
-enum class PartitionGet : std::uint8_t {
-  requested,     // the channel waits for a partition
-  empty,         // every partition has answered, and none delivers a message
-  unresponsive,  // none delivers a message, but one is on an unresponsive node
-  unavailable,   // none delivers a message, but one is down or cannot serve
-};
-// Asks the partitions that have messages in turn.
-PartitionGet get_from_partitions(MethodContext& ctx, const QueueDefinition& first, bool no_ack);
+// Asks the partitions that have messages in turn. Returns none if every partition has answered, and none of them
+// delivers a message.
+std::optional<PartitionDelay> get_from_partitions(MethodContext& ctx, const QueueDefinition& first, bool no_ack);
+
+// Returns the outcome of a method that is delayed for this reason. For an unresponsive partition, the error makes the
+// method wait, and run again at short intervals.
+MethodError outcome_of_delay(MethodContext& ctx, const QueueDefinition& first, PartitionDelay delay);
 
 // Whether one of these functions has sent the pending request.
 inline bool is_walking(const Channel& channel) {

@@ -8,6 +8,7 @@ import pytest
 from tests.support.clients import confirming
 from tests.support.doctor import healthy
 from tests.support.mirrored import await_members, drained, fill
+from tests.support.network import cut, namespaced_nodes
 from tests.support.waiting import wait_for
 
 QUORUM = {"x-queue-type": "quorum"}
@@ -28,6 +29,36 @@ def test_get_fails_without_a_majority(cluster, kinds):
     c.thaw()
     await_members(a, "abc", "q")
     assert drained(a, "q") == [b"x"]
+
+
+def test_get_is_answered_by_a_restarted_ram_node(cluster):
+    """A ram node that has rejoined its cluster answers basic.get while the only disc node is unreachable."""
+    a, b, c = namespaced_nodes(cluster, "abc", "cluster_publish_timeout = 1000", ram="bc")
+    b.declare(queue="q", durable=True)
+    fill(b, [b"x"], "q")
+    b.kill()
+    b.start()
+    cluster.await_running(a, b, c)
+    with cut((a, b), (a, c)):
+        assert c.channel().get("q").body == b"x"
+
+
+def test_cancel_ok_follows_the_deletion_of_an_auto_delete_queue(cluster):
+    """The last consumer of a durable auto-delete queue gets basic.cancel-ok only when a crash cannot bring the queue back."""
+    a, b, c = healthy(cluster, "disc", "disc", "disc", settings="cluster_down_after = 5000\n")
+    channel = a.channel()
+    channel.queue(queue="q", durable=True, auto_delete=True)
+    channel.consume("q", consumer_tag="last")
+    b.freeze()
+    c.freeze()
+    channel.send("basic.cancel", consumer_tag="last")
+    channel.expect_silence()
+    b.thaw()
+    c.thaw()
+    channel.expect("basic.cancel-ok")
+    a.kill()
+    a.start()
+    assert not a.channel().exists("queue", "q")
 
 
 def test_dead_letter_fits_into_a_frame(cluster):

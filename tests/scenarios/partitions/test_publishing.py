@@ -198,3 +198,43 @@ def test_get_never_reports_unreachable_messages_as_empty(cluster):
     b.stop()
     cluster.await_running(a, c)
     channel.expect_refusal("basic.get", 404, queue="q")
+
+
+def test_declare_never_reports_unreachable_messages_as_empty(cluster):
+    """A passive declaration waits for an unresponsive partition, and fails for one that is down. A regular one succeeds."""
+    a, b, c = cluster.form("disc", "disc", "disc")
+    keys = declare(a, 3)
+    fill(a, [keys[row["partition"]] for row in partitions(a) if row["node"] == c.name], 5)
+    channel = a.channel()
+
+    def declared_count():
+        return a.channel().call("queue.declare", queue="q", durable=True, arguments={"x-partitions": 3}).message_count
+
+    c.freeze()
+    wait_for(lambda: a.running() == "ab")
+    channel.send("queue.declare", queue="q", passive=True)
+    channel.expect_silence()
+    assert declared_count() == 1
+    c.thaw_and_rejoin()
+    assert channel.expect("queue.declare-ok").message_count == 5
+    c.stop()
+    cluster.await_running(a, b)
+    channel.expect_refusal("queue.declare", 404, queue="q", passive=True)
+    assert declared_count() == 1
+
+
+def test_a_refused_deletion_holds_up_no_publish(cluster):
+    """While a node is unresponsive, a conditional deletion fails before any partition agrees to it. So the partitions
+    need no majority to confirm later publishes."""
+    a, b, c = cluster.form("disc", "disc", "disc")
+    keys = declare(a, 3)
+    local = [keys[row["partition"]] for row in partitions(a) if row["node"] == a.name]
+    channel = a.channel()
+    c.freeze()
+    wait_for(lambda: a.running() == "ab")
+    for condition in ("if_empty", "if_unused"):
+        channel.expect_refusal("queue.delete", 404, queue="q", **{condition: True})
+    b.freeze()
+    publisher = confirming(a.channel())
+    publish(publisher, local[0], b"x")
+    assert publisher.outcomes(1) == [True]
