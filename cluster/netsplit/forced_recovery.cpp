@@ -44,7 +44,8 @@ void ForcedRecovery::step(const BeginRecovery& input, const ClusterView& view, I
   if (view.raft.applied != 0) discarded_ = 0;
   effects.output.log_lines.push_back(
       {fmt::format("raft: forced recovery: continuing without the other nodes, {}",
-                   input.is_by_operator ? "as an operator has requested" : "which rejoin when they return"),
+                   input.is_by_operator ? "as an operator has requested"
+                                        : "automatically, because they are unreachable; they rejoin when they return"),
        LogLevel::warning, LogCategory::raft});
   effects.commits_log = true;
 }

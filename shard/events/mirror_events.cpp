@@ -15,6 +15,7 @@ namespace warren::shard {
 namespace {
 
 constexpr std::string_view kOwnerRestarted = "queue.owner.restarted";
+constexpr std::string_view kMirrorAdded = "queue.mirror.added";
 using Nodes = std::vector<NodeId>;
 
 // The failure of one node may affect every queue.
@@ -46,7 +47,8 @@ std::string mirror_log_line(const MirrorEvent& event, const broker::QueueDefinit
                             const broker::Catalog& catalog) {
   const broker::NodeDefinition* node = catalog.node(event.node);
   const broker::VhostDefinition* vhost = catalog.vhost(queue.vhost);
-  std::string meaning(event.log_text);
+  const bool is_planned = event.key == kMirrorAdded && !catalog.node_running(event.node);
+  std::string meaning(is_planned ? "node {} is down, and becomes a mirror when it returns" : event.log_text);
   if (const std::size_t placeholder = meaning.find("{}"); placeholder != meaning.npos)
     meaning.replace(placeholder, 2, node == nullptr ? "(removed)" : node->name);
   return fmt::format("{} '{}' in vhost '{}': {}", log_subject(queue, catalog), queue.name,
@@ -109,7 +111,7 @@ std::vector<MirrorEvent> mirror_events(const broker::MirrorsChanged& change, con
     if (!contains(queue.mirrors, node) && node != queue.owner)
       events.push_back({"queue.mirror.removed", node, "mirror on node {} removed"});
   for (const NodeId node : queue.mirrors)
-    if (!contains(change.mirrors, node)) events.push_back({"queue.mirror.added", node, "mirror on node {} added"});
+    if (!contains(change.mirrors, node)) events.push_back({kMirrorAdded, node, "mirror on node {} added"});
   for (const NodeId node : change.in_sync)
     if (!contains(queue.in_sync, node) && contains(queue.mirrors, node))
       events.push_back({"queue.mirror.unsynchronised", node, "mirror on node {} left the in-sync set"});

@@ -32,15 +32,24 @@ std::string timeline_text(const cluster::AlarmChange& event) {
 }
 std::string timeline_text(const cluster::DefinitionRejected&) { return {}; }
 
+// The catalog no longer lists a node that these changes have removed.
+std::string_view name_during(const broker::Catalog& catalog, const broker::CatalogChanges& applied, NodeId node) {
+  if (catalog.node(node) == nullptr)
+    for (const broker::Change& change : applied.changes)
+      if (const auto* removed = std::get_if<broker::NodeRemoved>(&change); removed && removed->node.id == node)
+        return removed->node.name;
+  return manage::node_name(catalog, node);
+}
+
 }  // namespace
 
 void Timeline::add(const broker::Catalog& catalog, const broker::CatalogChanges& applied, const Now& now) {
   const auto add_node = [&](std::string_view name, std::string_view event) {
     add({now.wall_ms(), fmt::format("Node {} {}", name, event)});
   };
-  const auto name = [&](NodeId id) { return manage::node_name(catalog, id); };
+  const auto name = [&](NodeId id) { return name_during(catalog, applied, id); };
   for (const broker::Change& change : applied.changes) {
-    if (const auto* moved = std::get_if<broker::OwnerChanged>(&change)) add(catalog, *moved, now.wall_ms());
+    if (const auto* moved = std::get_if<broker::OwnerChanged>(&change)) add(catalog, applied, *moved, now.wall_ms());
     if (const auto* up = std::get_if<broker::NodeWentUp>(&change))
       add_node(name(up->node), up->restarted ? "restarted" : "is up");
     if (const auto* down = std::get_if<broker::NodeWentDown>(&change)) add_node(name(down->node), "is down");
@@ -71,7 +80,8 @@ void Timeline::add_frequent(std::string text, WallMs time) {
   add({time, std::move(text)});
 }
 
-void Timeline::add(const broker::Catalog& catalog, const broker::OwnerChanged& change, WallMs time) {
+void Timeline::add(const broker::Catalog& catalog, const broker::CatalogChanges& applied,
+                   const broker::OwnerChanged& change, WallMs time) {
   if (change.from == change.to) return;
   for (std::size_t i = entries_.size(); i-- > 0 && time - entries_[i].time < 1000;)
     if (entries_[i].from == change.from && entries_[i].to == change.to) {
@@ -80,7 +90,7 @@ void Timeline::add(const broker::Catalog& catalog, const broker::OwnerChanged& c
     }
   add({time,
        fmt::format("{} from {} to {}", catalog.node_running(change.from) ? "moved" : "failed over",
-                   manage::node_name(catalog, change.from), manage::node_name(catalog, change.to)),
+                   name_during(catalog, applied, change.from), name_during(catalog, applied, change.to)),
        change.from, change.to});
 }
 

@@ -38,6 +38,15 @@ TEST_CASE("a new owner causes an event, as does the former owner that becomes a 
         Lines{"node b is the new owner", "mirror on node a added", "mirror on node a joined the in-sync set"});
 }
 
+TEST_CASE("the log does not claim that a node which is down has received a mirror") {
+  broker::MirroredCatalogFixture world("ab");
+  world.declare("q", 'a');
+  const std::vector<broker::Change> changes = world.mirror_to_all();
+  world.mark_down('b');
+  const Lines logged = lines(world, changes);
+  CHECK(std::ranges::count(logged, "mirror on node b added") == 0);
+}
+
 TEST_CASE("a synchronisation requested by an operator causes events at its start and end") {
   broker::MirroredCatalogFixture world("ab");
   world.declare("q", 'a');

@@ -20,4 +20,13 @@ TEST_CASE_FIXTURE(MirroredHostFixture, "the timeline joins simultaneous moves an
   CHECK(text_of(rows.front().cells, "text") == "2 queues moved from a@h to b@h");
 }
 
+TEST_CASE_FIXTURE(MirroredHostFixture, "the timeline names a node that has just been removed") {
+  broker::NodeDefinition removed;
+  removed.id = NodeId(99);
+  removed.name = "gone@h";
+  Timeline timeline;
+  timeline.add(catalog, {{broker::OwnerChanged{QueueId(1), removed.id, kPeerNode}, broker::NodeRemoved{removed}}}, now);
+  CHECK(text_of(timeline.rows().back().cells, "text") == "1 queue failed over from gone@h to b@h");
+}
+
 }  // namespace warren::timeline_test
