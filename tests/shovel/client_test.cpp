@@ -11,8 +11,8 @@ namespace warren::shovel {
 namespace {
 
 struct OpenClient {
-  OpenClient() {
-    receive(0, amqp::ConnectionStart{});
+  explicit OpenClient(amqp::Table server_properties = {}) {
+    receive(0, amqp::ConnectionStart{.server_properties = std::move(server_properties)});
     receive(0, amqp::ConnectionTune{.frame_max = 4096});
     receive(0, amqp::ConnectionOpenOk{});
     client.call(kDataChannel, amqp::BasicQos{});
@@ -122,6 +122,38 @@ TEST_CASE_FIXTURE(OpenClient,
   CHECK(relay.refusal() == "a message of 4 bytes exceeds this node's max_message_size of 3");
   CHECK_FALSE(relay.has_unconfirmed());
   CHECK(relay.acked_tag() == 0);
+}
+
+TEST_CASE_FIXTURE(OpenClient, "an ack that is due when the source's channel closes is not sent on the next channel") {
+  relay.skip(1);
+  relay.reset_source();
+  relay.flush();
+  CHECK(client.take_output({}).view().empty());
+}
+
+TEST_CASE("a message that RabbitMQ's delayed exchange returns counts as routed") {
+  const auto unroutable = [](std::string information, std::int32_t delay_ms) {
+    amqp::Table server;
+    server.set("information", std::move(information));
+    OpenClient open(std::move(server));
+    ByteBuffer properties;
+    amqp::encode_properties({.has_headers = true, .headers = {{{"x-delay", delay_ms}}}}, properties);
+    open.relay.set_address({.exchange = "delayed", .key = "k", .drops_unroutable = true});
+    open.relay.add({broker::make_message({}, {}, properties.view(), std::string_view(), {}), 1});
+    open.relay.flush();
+    open.receive(kDataChannel, amqp::ConfirmSelectOk{});
+    open.receive(kDataChannel, amqp::BasicReturn{.exchange = "delayed", .routing_key = "k"});
+    ByteBuffer header;
+    amqp::append_content_header_frame(header, kDataChannel, 0, properties.view());
+    open.client.on_bytes(header.view());
+    open.receive(kDataChannel, amqp::BasicAck{1, false});
+    const Relay::Confirmed confirmed = open.relay.flush();
+    REQUIRE(confirmed.routed + confirmed.unroutable == 1);
+    return confirmed.unroutable == 1;
+  };
+  CHECK_FALSE(unroutable("Licensed under the MPL 2.0", 500));
+  CHECK(unroutable("Licensed under the MPL 2.0", 0));
+  CHECK(unroutable("Warren", 500));
 }
 
 TEST_CASE_FIXTURE(OpenClient, "a broker may return a published message that exceeds the limit") {

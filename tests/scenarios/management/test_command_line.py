@@ -6,6 +6,7 @@ import subprocess
 import pytest
 
 from tests.support.api import Api, single
+from tests.support.logins.servers import scripted_server
 from tests.support.mirrored import mirrored
 from tests.support.paths import BUILD
 from tests.support.waiting import wait_for
@@ -244,6 +245,14 @@ def test_suggested_commands_keep_their_target(cluster):
     address = f"localhost:{node.http_port}"
     node.ctl("doctor", "--url", f"http://{address}", output=f"warrenctl --url http://{address} trace_off")
     assert "secret" not in node.ctl("doctor", "--url", f"http://ann:secret@{address}", output="--url http://ann:PASSWORD@")
+
+
+def test_an_interim_response_is_not_the_answer(cluster):
+    """With --url, warrenctl skips the 1xx responses of a proxy."""
+    response = b"HTTP/1.1 103 Early Hints\r\n\r\nHTTP/1.1 401 Unauthorized\r\ncontent-length: 0\r\n\r\n"
+    with scripted_server(response) as port:
+        url = f"http://ann:secret@127.0.0.1:{port}"
+        cluster.node("a").ctl("--url", url, "status", exit_code=69, output="rejected user 'ann'")
 
 
 def test_mirror_columns_have_both_names(cluster):
