@@ -40,8 +40,10 @@ std::optional<MembershipFailure> loss_by_removal(const broker::Catalog& catalog,
   if (!owned.empty()) {
     MembershipFailure failure = queues_would_be_lost(removed->name, std::move(owned));
     if (has_other_replica)
-      failure.message = fmt::format("this would destroy the messages of {} durable queue(s) that only node {} has:",
-                                    failure.queues.size(), removed->name);
+      failure.message = fmt::format(
+          "this would destroy the messages that only node {} stores, which may be some or all of those in these "
+          "durable queues:",
+          removed->name);
     return failure;
   }
   if (damaged.empty()) return std::nullopt;

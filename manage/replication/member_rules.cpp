@@ -44,7 +44,8 @@ class MemberRules {
     add("mirror_not_promoted", Severity::critical, [&] {
       const std::string owner(node_name(catalog_, queue_.owner));
       return Problem{fmt::format("is unavailable: its node {} is down, and none of its mirrors is in sync. A mirror "
-                                 "would have taken over with the policy key ha-promote-on-failure set to always.",
+                                 "would have taken over with the policy key ha-promote-on-failure set to always "
+                                 "before the failure; setting it now has no effect.",
                                  owner),
                      {{"Start that node. The queue then returns with all its persistent messages."},
                       {"If it will never return, remove it. A mirror then takes over.",
@@ -158,7 +159,9 @@ Problem MemberOutages::describe(Kind kind, const std::string& nodes, const Affec
     case Kind::suspended:
       problem.text =
           fmt::format("{} cannot serve clients: the cluster has continued without a majority of its nodes.", subject);
-      problem.remedies = {{"Start the missing nodes, or restore network connectivity."}};
+      problem.remedies = {{"Start the missing nodes, or restore network connectivity."},
+                          {"If they will never return, remove them with forget_cluster_node. The queues then serve "
+                           "clients again, with the messages that the remaining replicas contain."}};
       break;
     case Kind::without_majority:
       problem.text = fmt::format("{} can neither confirm nor deliver without {}.", subject, nodes);

@@ -44,13 +44,12 @@ std::string_view log_subject(const broker::QueueDefinition& queue, const broker:
 }
 
 std::string mirror_log_line(const MirrorEvent& event, const broker::QueueDefinition& queue,
-                            const broker::Catalog& catalog) {
-  const broker::NodeDefinition* node = catalog.node(event.node);
+                            const broker::Catalog& catalog, const broker::CatalogChanges& applied) {
   const broker::VhostDefinition* vhost = catalog.vhost(queue.vhost);
   const bool is_planned = event.key == kMirrorAdded && !catalog.node_running(event.node);
   std::string meaning(is_planned ? "node {} is down, and becomes a mirror when it returns" : event.log_text);
   if (const std::size_t placeholder = meaning.find("{}"); placeholder != meaning.npos)
-    meaning.replace(placeholder, 2, node == nullptr ? "(removed)" : node->name);
+    meaning.replace(placeholder, 2, node_name_during(catalog, applied, event.node));
   return fmt::format("{} '{}' in vhost '{}': {}", log_subject(queue, catalog), queue.name,
                      vhost == nullptr ? "" : vhost->name, meaning);
 }
@@ -96,6 +95,14 @@ LogLine lost_copies_line(const broker::Catalog& catalog, const broker::QueueDefi
 
 }  // namespace
 
+std::string_view node_name_during(const broker::Catalog& catalog, const broker::CatalogChanges& applied, NodeId node) {
+  if (const broker::NodeDefinition* listed = catalog.node(node)) return listed->name;
+  for (const broker::Change& change : applied.changes)
+    if (const auto* removed = std::get_if<broker::NodeRemoved>(&change); removed && removed->node.id == node)
+      return removed->node.name;
+  return "(unknown)";
+}
+
 std::vector<MirrorEvent> mirror_events(const broker::OwnerChanged& change) {
   if (change.from == change.to) return {{kOwnerRestarted, change.to, "node {} remains the owner in a new epoch"}};
   return {{"queue.owner.changed", change.to, "node {} is the new owner"}};
@@ -137,7 +144,7 @@ std::vector<std::string> mirror_log_lines(const broker::Catalog& catalog, const 
       // A new generation gives an epoch also to the queues of the nodes that it has given up.
       if (event.key == kOwnerRestarted && !catalog.node_running(event.node)) continue;
       if (lines.size() < kLinesMax)
-        lines.push_back(mirror_log_line(event, *queue, catalog));
+        lines.push_back(mirror_log_line(event, *queue, catalog, applied));
       else
         ++more;
     }

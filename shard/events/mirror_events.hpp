@@ -16,6 +16,9 @@ struct MirrorEvent {
   std::string_view log_text;  // log text; "{}" stands for the node's name
 };
 
+// Returns the node's name, even if `applied` has just removed the node from `catalog`.
+std::string_view node_name_during(const broker::Catalog& catalog, const broker::CatalogChanges& applied, NodeId node);
+
 std::vector<MirrorEvent> mirror_events(const broker::OwnerChanged& change);
 // Returns the events for a change of a queue's mirrors. `change` holds the previous state, `queue` the current one.
 std::vector<MirrorEvent> mirror_events(const broker::MirrorsChanged& change, const broker::QueueDefinition& queue);

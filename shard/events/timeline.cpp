@@ -4,7 +4,7 @@
 
 #include <limits>
 
-#include "manage/core/columns.hpp"
+#include "shard/events/mirror_events.hpp"
 
 namespace warren::shard {
 namespace {
@@ -32,22 +32,13 @@ std::string timeline_text(const cluster::AlarmChange& event) {
 }
 std::string timeline_text(const cluster::DefinitionRejected&) { return {}; }
 
-// The catalog no longer lists a node that these changes have removed.
-std::string_view name_during(const broker::Catalog& catalog, const broker::CatalogChanges& applied, NodeId node) {
-  if (catalog.node(node) == nullptr)
-    for (const broker::Change& change : applied.changes)
-      if (const auto* removed = std::get_if<broker::NodeRemoved>(&change); removed && removed->node.id == node)
-        return removed->node.name;
-  return manage::node_name(catalog, node);
-}
-
 }  // namespace
 
 void Timeline::add(const broker::Catalog& catalog, const broker::CatalogChanges& applied, const Now& now) {
   const auto add_node = [&](std::string_view name, std::string_view event) {
     add({now.wall_ms(), fmt::format("Node {} {}", name, event)});
   };
-  const auto name = [&](NodeId id) { return name_during(catalog, applied, id); };
+  const auto name = [&](NodeId id) { return node_name_during(catalog, applied, id); };
   for (const broker::Change& change : applied.changes) {
     if (const auto* moved = std::get_if<broker::OwnerChanged>(&change)) add(catalog, applied, *moved, now.wall_ms());
     if (const auto* up = std::get_if<broker::NodeWentUp>(&change))
@@ -90,7 +81,7 @@ void Timeline::add(const broker::Catalog& catalog, const broker::CatalogChanges&
     }
   add({time,
        fmt::format("{} from {} to {}", catalog.node_running(change.from) ? "moved" : "failed over",
-                   name_during(catalog, applied, change.from), name_during(catalog, applied, change.to)),
+                   node_name_during(catalog, applied, change.from), node_name_during(catalog, applied, change.to)),
        change.from, change.to});
 }
 
