@@ -22,6 +22,13 @@ Instant close_deadline(const SessionState& core, const Now& now) {
   return now.instant_ms + wait_s * 1000;
 }
 
+// Whether the channel waits for the cluster with work that matters even if its client has gone. A lone request for a
+// message or a count does not, and would keep the client's unacked messages from other consumers.
+bool has_lasting_work(const Channel& channel) {
+  const bool only_asks = channel.method_id == amqp::BasicGet::id || channel.method_id == amqp::QueueDeclare::id;
+  return channel.awaiting == ChannelWait::cluster && !(only_asks && channel.deferred.empty() && channel.unplaced == 0);
+}
+
 }  // namespace
 
 void Session::renew_close_deadline(const Now& now) { timers_.set_deadline(close_deadline(session_, now)); }
@@ -30,7 +37,9 @@ void Session::renew_close_deadline(const Now& now) { timers_.set_deadline(close_
 bool Session::outlast_socket(SessionContext& context) {
   if (wants_close_ || (state_ != State::running && state_ != State::finishing_methods) || channels_.idle())
     return false;
-  if (session_.remote_access == nullptr && !waits_for_cluster()) return false;
+  bool must_finish = session_.remote_access != nullptr;
+  for_each_channel([&](const Channel& channel) { must_finish |= has_lasting_work(channel); });
+  if (!must_finish) return false;
   session_.has_lost_socket = true;
   close_when_idle(context);
   return is_finishing_methods();

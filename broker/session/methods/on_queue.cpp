@@ -45,16 +45,18 @@ bool counts_as_use(const amqp::QueueDeclare& method, const QueueDefinition& queu
   return policy != nullptr && policy->settings.find("expires") != nullptr;
 }
 
-// A passive declaration asks for the counts, so it needs every partition. A regular one must succeed, or clients that
-// reconnect could not use the available partitions. It never reports as empty a queue that may have messages.
+// A client's passive declaration asks for the counts, so it needs every partition. Other declarations must succeed,
+// or reconnecting clients and the broker's own links could not use the available partitions.
 MethodError inspect_partitions(MethodContext& ctx, const amqp::QueueDeclare& method, const QueueDefinition& first) {
-  if (method.passive) {
+  const LinkRole link = ctx.session.client.link;
+  if (method.passive && !method.nowait && link == LinkRole::none && !ctx.session.client.internal) {
     const Result<PartitionTotals, PartitionDelay> totals = count_every_partition(ctx, first);
     if (!totals) return outcome_of_delay(ctx, first, totals.error());
     reply_declared(ctx, method, first.name, totals->ready, totals->consumers);
   } else if (const std::optional<PartitionTotals> totals = count_partitions(ctx, first)) {
-    const bool may_hide_messages = totals->is_incomplete && totals->ready == 0;
-    reply_declared(ctx, method, first.name, may_hide_messages ? 1 : totals->ready, totals->consumers);
+    // Federation only asks whether consumers are waiting for messages.
+    const bool may_seem_empty = totals->is_incomplete && totals->ready == 0 && link != LinkRole::federation;
+    reply_declared(ctx, method, first.name, may_seem_empty ? 1 : totals->ready, totals->consumers);
   }
   return {};
 }
@@ -62,6 +64,10 @@ MethodError inspect_partitions(MethodContext& ctx, const amqp::QueueDeclare& met
 // Asks for the counts of queue.declare-ok.
 MethodError inspect(MethodContext& ctx, const amqp::QueueDeclare& method, const QueueDefinition& queue) {
   if (queue.is_partition()) return inspect_partitions(ctx, method, queue);
+  if (lacks_owner(ctx, &queue)) {
+    reply_declared(ctx, method, queue.name, 0, 0);
+    return {};
+  }
   const bool for_link = ctx.session.client.link == LinkRole::federation;
   const bool is_use = !for_link && counts_as_use(method, queue, ctx.step.catalog);
   ctx.request(queue, Inspect{ctx.session.self, ctx.channel.ref, is_use, for_link});
@@ -229,10 +235,9 @@ MethodError on(MethodContext& ctx, const amqp::QueueDeclare& method) {
   if (method.passive) {
     if (MethodError failure = check_any_queue_permission(ctx, clean)) return failure;
     Result<const QueueDefinition*, ClientError> queue = find_usable_queue(ctx, clean);
-    if (!queue && lacks_owner(ctx, ctx.step.catalog.find_queue(session.vhost, clean))) {
-      reply_declared(ctx, method, clean, 0, 0);
-      return MethodError();
-    }
+    if (const QueueDefinition* listed = ctx.step.catalog.find_queue(session.vhost, clean);
+        !queue && lacks_owner(ctx, listed))
+      return inspect(ctx, method, *listed);
     if (!queue) return queue.error();
     return ctx.awaits_other_shards() ? MethodError() : inspect(ctx, method, **queue);
   }
@@ -263,8 +268,7 @@ MethodError on(MethodContext& ctx, const amqp::QueueDeclare& method) {
                                               ctx.step.settings.queue_defaults.relaxes_redeclaration))
     return failure;
   if (ctx.awaits_other_shards()) return {};
-  if (ctx.channel.catalog_reply != ProposalOutcome::changed && !lacks_owner(ctx, existing))
-    return inspect(ctx, method, *existing);
+  if (ctx.channel.catalog_reply != ProposalOutcome::changed) return inspect(ctx, method, *existing);
   reply_declared(ctx, method, *name, 0, 0);
   return {};
 }

@@ -223,6 +223,37 @@ def test_declare_never_reports_unreachable_messages_as_empty(cluster):
     assert declared_count() == 1
 
 
+def test_a_client_that_leaves_during_a_wait_releases_its_messages(cluster):
+    """The unacked messages of a client return at once if it disconnects while it waits for an unresponsive partition."""
+    a, _, c = cluster.form("disc", "disc", "disc")
+    declare(a, 3)
+    observer = confirming(a.channel())
+    observer.queue(queue="other")
+    observer.publish_confirmed("other", b"x")
+    c.freeze()
+    wait_for(lambda: a.running() == "ab")
+    for method, arguments in (("queue.declare", {"passive": True}), ("basic.get", {})):
+        leaving = a.channel()
+        assert leaving.get("other", no_ack=False)
+        leaving.send(method, queue="q", **arguments)
+        leaving.expect_silence()
+        leaving.connection.close_socket()
+        wait_for(lambda: observer.ready("other") == 1, what=f"the message returns after {method}")
+
+
+def test_a_shovel_uses_the_available_partitions(cluster):
+    """A shovel starts, and forwards the messages of the available partitions, while another partition is down."""
+    a, b, c = cluster.form("disc", "disc", "disc")
+    fill(a, declare(a, 3))
+    c.stop()
+    cluster.await_running(a, b)
+    a.declare(queue="out", durable=True)
+    shovel = {"src-uri": "amqp://", "src-queue": "q", "dest-uri": "amqp://", "dest-queue": "out"}
+    a.ctl("set_parameter", "shovel", "s", json.dumps(shovel))
+    channel = a.channel()
+    wait_for(lambda: channel.ready("out") == 2)
+
+
 def test_a_refused_deletion_holds_up_no_publish(cluster):
     """While a node is unresponsive, a conditional deletion fails before any partition agrees to it. So the partitions
     need no majority to confirm later publishes."""
