@@ -37,7 +37,7 @@ inline constexpr Feature kGuardedConversions = {
     "after a restart or failover, a mirrored queue can be converted only if a mirror is in sync"};
 
 // Without it, a node that returns after an election loses the messages that the winner has lacked.
-inline constexpr Feature kRetainedCopies = {
+inline constexpr Feature kRetainedReplicas = {
     "retained_copies", 2, "a node keeps its replica of a queue until the owner has compared it and no longer needs it"};
 
 // Without it, the delay of retries can be set only by queue arguments.
@@ -117,7 +117,7 @@ inline constexpr Feature kFeatures[] = {
     {"shared_bodies", 2,
      "a large message body routed to several queues is sent between nodes and written to the WAL only once"},
     kGuardedConversions,
-    kRetainedCopies,
+    kRetainedReplicas,
     {"arrival_times", 2, "message arrival times are stored, and are sent to mirrors that are catching up"},
     {"property_windows", 2, "large message properties count toward the limit on in-flight deliveries to a consumer"},
     {"limited_partitions", 2, "a policy does not add partitions while its vhost is at the definitions limit"},

@@ -32,7 +32,7 @@ constexpr std::string_view name_of(LogCategory category) {
 enum class LastingFault : std::uint8_t {
   none,
   data_damaged,
-  copies_lost,
+  replicas_lost,
   data_folder_temporary,
   index_repaired,
   listener_failed,

@@ -103,10 +103,10 @@ bool Replicator::on(NodeId from, MirrorPositions& reported, const broker::QueueM
   progress->missing_at_start = progress->missing.count();
   // `ha-sync-mode: manual` spares a queue the load of filling a new, empty mirror. It does not apply to a mirror that
   // has messages, had caught up before or succeeds one that had, nor once the queue has left its first epoch.
-  const bool restores_a_copy = expects_successor_ || std::ranges::any_of(ever_caught_up_, [&](NodeId node) {
-                                 return node == from || find(node) == nullptr;
-                               });
-  progress->must_catch_up |= !theirs.empty() || queue_.epoch.value > 1 || restores_a_copy;
+  const bool restores_a_replica = expects_successor_ || std::ranges::any_of(ever_caught_up_, [&](NodeId node) {
+                                    return node == from || find(node) == nullptr;
+                                  });
+  progress->must_catch_up |= !theirs.empty() || queue_.epoch.value > 1 || restores_a_replica;
   progress->state = MirrorProgress::State::catching_up;
   // A mirror that waits for an operator gets no batch from an idle queue. Only a batch says how many messages it lacks,
   // and it must report that number as lost if it is promoted. So it gets an empty one.

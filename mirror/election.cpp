@@ -43,7 +43,7 @@ Election::Outcome Election::step(const Candidacy& candidacy, Instant now, Electi
     return Outcome::conceded;
   }
   win_ = std::get<ElectionWin>(std::move(decision));
-  if (candidacy.own.copy.trust == broker::Trust::damaged) return Outcome::won_with_damage;
+  if (candidacy.own.replica.trust == broker::Trust::damaged) return Outcome::won_with_damage;
   return win_.lacks_member ? Outcome::won_without_all : Outcome::won;
 }
 
@@ -60,16 +60,17 @@ void Election::concede(const broker::QueueDefinition& queue, Instant now, Electi
 
 bool Election::list_unmerged(const Candidacy& candidacy, Instant now, ElectionEffects effects) {
   const broker::QueueDefinition& queue = candidacy.queue;
-  if (win_.unmerged.empty() || candidacy.catalog.feature_level() < kRetainedCopies.level) return true;
-  return retain(queue, with_unmerged(queue, win_.unmerged, candidacy.own.copy, candidacy.messages, win_.complete_below),
+  if (win_.unmerged.empty() || candidacy.catalog.feature_level() < kRetainedReplicas.level) return true;
+  return retain(queue,
+                with_unmerged(queue, win_.unmerged, candidacy.own.replica, candidacy.messages, win_.complete_below),
                 now, effects);
 }
 
-bool Election::retain(const broker::QueueDefinition& queue, broker::RetainedCopies copies, Instant now,
+bool Election::retain(const broker::QueueDefinition& queue, broker::RetainedReplicas replicas, Instant now,
                       ElectionEffects& effects) {
-  if (copies == *queue.retained) return true;
+  if (replicas == *queue.retained) return true;
   if (listing_.is_due(queue, now))
-    effects.proposals.add(broker::SetRetained{queue.ref, queue.mirrors_version, std::move(copies)});
+    effects.proposals.add(broker::SetRetained{queue.ref, queue.mirrors_version, std::move(replicas)});
   deadline_ = std::min(deadline_, listing_.repeats_at());
   return false;
 }

@@ -13,7 +13,7 @@
 #include "mirror/election_rules.hpp"
 #include "mirror/merge.hpp"
 #include "mirror/messages.hpp"
-#include "mirror/retained_copies.hpp"
+#include "mirror/retained_replicas.hpp"
 
 namespace warren::mirror {
 
@@ -72,9 +72,9 @@ class Election {
   void ask(const Candidacy& candidacy, const std::vector<NodeId>& others, Instant now, ElectionEffects& effects);
   // Proposes the transfer to winner_, unless that was done recently.
   void concede(const broker::QueueDefinition& queue, Instant now, ElectionEffects& effects);
-  // Returns true if the catalog already lists `copies` as the queue's retained replicas. Otherwise proposes that list
+  // Returns true if the catalog already lists `replicas` as the queue's retained replicas. Otherwise proposes that list
   // and returns false.
-  bool retain(const broker::QueueDefinition& queue, broker::RetainedCopies copies, Instant now,
+  bool retain(const broker::QueueDefinition& queue, broker::RetainedReplicas replicas, Instant now,
               ElectionEffects& effects);
 
   Instant began_at_;

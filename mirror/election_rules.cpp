@@ -9,7 +9,7 @@
 #include "base/features.hpp"
 #include "broker/catalog/assignment/epoch_numbers.hpp"
 #include "broker/catalog/assignment/members.hpp"
-#include "mirror/retained_copies.hpp"
+#include "mirror/retained_replicas.hpp"
 
 namespace warren::mirror {
 
@@ -21,7 +21,7 @@ namespace {
 // another entry in the controller's log.
 constexpr Instant kAwaitVote_ms = 200;
 
-struct Copy {
+struct Replica {
   NodeId node;
   StampResponse state;
 };
@@ -32,20 +32,21 @@ struct Tally {
   const StampAnswers& answers;
   Instant began_at = 0;
   Instant now = 0;
-  std::vector<Copy> copies = {};    // the candidate's own replica, followed by those of the voters that have answered
+  std::vector<Replica> replicas =
+      {};                           // the candidate's own replica, followed by those of the voters that have answered
   std::vector<NodeId> silent = {};  // the voters that have not answered
 };
 
-bool is_damaged(const StampResponse& state) { return state.copy.trust == Trust::damaged; }
+bool is_damaged(const StampResponse& state) { return state.replica.trust == Trust::damaged; }
 
-bool is_verified(const StampResponse& state) { return state.copy.trust == Trust::verified; }
+bool is_verified(const StampResponse& state) { return state.replica.trust == Trust::verified; }
 
 bool is_healthy(const broker::Catalog& catalog, NodeId id) {
   const broker::NodeDefinition* node = catalog.node(id);
   return node != nullptr && node->health == broker::NodeHealth::healthy && !node->draining;
 }
 
-bool may_have_copy(const broker::NodeDefinition& node, NodeId self) {
+bool may_have_replica(const broker::NodeDefinition& node, NodeId self) {
   return node.id != self && node.kind != broker::NodeKind::witness && node.incarnation != 0;
 }
 
@@ -53,7 +54,7 @@ bool may_have_copy(const broker::NodeDefinition& node, NodeId self) {
 std::vector<NodeId> absent_nodes(const broker::Catalog& catalog, NodeId self) {
   std::vector<NodeId> nodes;
   catalog.for_each_node([&](const broker::NodeDefinition& node) {
-    if (may_have_copy(node, self) && !catalog.node_reachable(node.id)) nodes.push_back(node.id);
+    if (may_have_replica(node, self) && !catalog.node_reachable(node.id)) nodes.push_back(node.id);
   });
   return nodes;
 }
@@ -65,7 +66,7 @@ std::vector<NodeId> voters_of(const broker::Catalog& catalog, const broker::Queu
   std::erase_if(nodes, [&](NodeId node) { return contains(queue.group->joining, node); });
   if (queue.has_members()) return nodes;
   catalog.for_each_node([&](const broker::NodeDefinition& node) {
-    if (may_have_copy(node, queue.owner) && catalog.node_reachable(node.id) && !contains(nodes, node.id))
+    if (may_have_replica(node, queue.owner) && catalog.node_reachable(node.id) && !contains(nodes, node.id))
       nodes.push_back(node.id);
   });
   return nodes;
@@ -77,7 +78,7 @@ std::vector<NodeId> non_members_of(const broker::Catalog& catalog, const broker:
   std::vector<NodeId> nodes;
   catalog.for_each_node([&](const broker::NodeDefinition& node) {
     const bool is_listed = contains(queue.group->joining, node.id) || contains(queue.retained->former_mirrors, node.id);
-    if (is_listed && may_have_copy(node, queue.owner)) nodes.push_back(node.id);
+    if (is_listed && may_have_replica(node, queue.owner)) nodes.push_back(node.id);
   });
   return nodes;
 }
@@ -93,15 +94,15 @@ std::vector<NodeId> mergeable_nodes(const broker::Catalog& catalog, const broker
 
 // Rule 2. An undamaged copy normally beats every damaged one. But if a whole majority is damaged or gone, no intact
 // copy need have the last messages, and the most recent copy is the best guess.
-NodeId node_of_best_copy(const broker::QueueDefinition& queue, const std::vector<Copy>& copies) {
-  const auto damaged = std::ranges::count_if(copies, [](const Copy& one) { return is_damaged(one.state); });
+NodeId node_of_best_replica(const broker::QueueDefinition& queue, const std::vector<Replica>& replicas) {
+  const auto damaged = std::ranges::count_if(replicas, [](const Replica& one) { return is_damaged(one.state); });
   const bool is_beyond_repair =
       static_cast<std::size_t>(damaged) + queue.group->vacant_seats >= broker::majority_of(queue);
-  const auto rank = [&](const Copy& one) {
-    return std::tuple(is_beyond_repair || !is_damaged(one.state), one.state.copy.stamp, !is_damaged(one.state));
+  const auto rank = [&](const Replica& one) {
+    return std::tuple(is_beyond_repair || !is_damaged(one.state), one.state.replica.stamp, !is_damaged(one.state));
   };
   // The first of equal ones, so that the candidate wins a tie.
-  return std::ranges::max_element(copies, {}, rank)->node;
+  return std::ranges::max_element(replicas, {}, rank)->node;
 }
 
 // When the timeouts for all `nodes` have expired; not before now. An unreachable node gets `wait_ms` from the start of
@@ -116,14 +117,14 @@ Instant end_of_wait(const Tally& tally, const std::vector<NodeId>& nodes, Instan
 }
 
 // An undamaged replica may have lost its last writes unnoticed, so a damaged one that is ahead is merged and not cut.
-void list_copies_ahead(const std::vector<Copy>& copies, ElectionWin& win) {
-  const StampResponse& own = copies.front().state;
-  for (const Copy& copy : copies)
-    if (!is_damaged(own) && copy.state.copy.stamp > own.copy.stamp) win.unmerged.push_back(copy.node);
+void list_replicas_ahead(const std::vector<Replica>& replicas, ElectionWin& win) {
+  const StampResponse& own = replicas.front().state;
+  for (const Replica& replica : replicas)
+    if (!is_damaged(own) && replica.state.replica.stamp > own.replica.stamp) win.unmerged.push_back(replica.node);
 }
 
 // Lists the copies that may have messages which the winner by rule 2 lacks.
-void list_unmerged_copies(const Tally& tally, ElectionWin& win) {
+void list_unmerged_replicas(const Tally& tally, ElectionWin& win) {
   const Candidacy& candidacy = tally.candidacy;
   // Damage can also take the offsets of a stream's messages. A merge has no place for those, so they are appended
   // later.
@@ -131,31 +132,31 @@ void list_unmerged_copies(const Tally& tally, ElectionWin& win) {
     win.unmerged = voters_of(candidacy.catalog, candidacy.queue);
   if (!is_verified(candidacy.own))
     std::ranges::copy(non_members_of(candidacy.catalog, candidacy.queue), std::back_inserter(win.unmerged));
-  list_copies_ahead(tally.copies, win);
+  list_replicas_ahead(tally.replicas, win);
 }
 
 ElectionDecision decide_among_members(const Tally& tally) {
   const Candidacy& candidacy = tally.candidacy;
   const broker::Catalog& catalog = candidacy.catalog;
-  const std::vector<Copy>& copies = tally.copies;
+  const std::vector<Replica>& replicas = tally.replicas;
   const std::vector<NodeId>& silent = tally.silent;
   const auto is_majority = [&](const auto& wanted) {
-    return static_cast<std::size_t>(std::ranges::count_if(copies, wanted)) >= broker::majority_of(candidacy.queue);
+    return static_cast<std::size_t>(std::ranges::count_if(replicas, wanted)) >= broker::majority_of(candidacy.queue);
   };
   // Rule 1. The majority that has confirmed a batch shares a member with this majority. That member is verified, so its
-  // stamp covers the batch, and the stamp of `copy` is at least as high.
-  const auto has_everything = [&](const Copy& copy) {
-    return !is_damaged(copy.state) && is_majority([&](const Copy& other) {
-      return is_verified(other.state) && other.state.copy.stamp <= copy.state.copy.stamp;
+  // stamp covers the batch, and the stamp of `replica` is at least as high.
+  const auto has_everything = [&](const Replica& replica) {
+    return !is_damaged(replica.state) && is_majority([&](const Replica& other) {
+      return is_verified(other.state) && other.state.replica.stamp <= replica.state.replica.stamp;
     });
   };
-  if (has_everything(copies.front())) return ElectionWin{};
+  if (has_everything(replicas.front())) return ElectionWin{};
 
   // Rule 1, for another member. A healthy one is preferred: a sick one often has the highest stamp, because it was the
   // last owner, and would have to give the queue away again.
-  const Copy* proven = nullptr;
-  for (const Copy& copy : copies)
-    if (has_everything(copy) && (proven == nullptr || !is_healthy(catalog, proven->node))) proven = &copy;
+  const Replica* proven = nullptr;
+  for (const Replica& replica : replicas)
+    if (has_everything(replica) && (proven == nullptr || !is_healthy(catalog, proven->node))) proven = &replica;
   // With one more answer the candidate may still win itself. At 1.10, it is behind a member at 1.12, but a third member
   // at 1.10 or lower proves that batches 11 and 12 were never confirmed.
   const bool may_get_vote = std::ranges::any_of(silent, [&](NodeId node) { return catalog.node_reachable(node); });
@@ -170,11 +171,11 @@ ElectionDecision decide_among_members(const Tally& tally) {
   // majority of undamaged copies decide. The wait is short if none of that majority can have lost its last writes in a
   // crash.
   if (!silent.empty()) {
-    const auto has_last_writes = [](const Copy& one) {
+    const auto has_last_writes = [](const Replica& one) {
       return is_verified(one.state) || (!is_damaged(one.state) && one.state.has_stopped_in_order);
     };
-    if (!is_majority([](const Copy& one) { return !is_damaged(one.state); })) {
-      const bool needs_absent = !may_get_vote && std::ranges::any_of(copies, is_damaged, &Copy::state);
+    if (!is_majority([](const Replica& one) { return !is_damaged(one.state); })) {
+      const bool needs_absent = !may_get_vote && std::ranges::any_of(replicas, is_damaged, &Replica::state);
       return ElectionWait{kNever, silent, needs_absent ? silent : std::vector<NodeId>()};
     }
     const bool is_short = is_majority(has_last_writes);
@@ -185,16 +186,16 @@ ElectionDecision decide_among_members(const Tally& tally) {
     win.lacks_member = !is_short;
     win.unmerged = silent;
   }
-  if (const NodeId best = node_of_best_copy(candidacy.queue, copies); best != candidacy.queue.owner)
+  if (const NodeId best = node_of_best_replica(candidacy.queue, replicas); best != candidacy.queue.owner)
     return Concession{best};
-  list_unmerged_copies(tally, win);
+  list_unmerged_replicas(tally, win);
   return win;
 }
 
 ElectionDecision decide_among_mirrors(const Tally& tally) {
   const Candidacy& candidacy = tally.candidacy;
-  const std::vector<Copy>& copies = tally.copies;
-  const Copy& own = copies.front();
+  const std::vector<Replica>& replicas = tally.replicas;
+  const Replica& own = replicas.front();
   if (is_verified(own.state)) return ElectionWin{};
   const bool has_damage = is_damaged(own.state);
   if (const Instant until = end_of_wait(tally, tally.silent, kLongElectionWait_ms); tally.now < until)
@@ -205,22 +206,24 @@ ElectionDecision decide_among_mirrors(const Tally& tally) {
   // Damage leaves holes in a copy whose stamp may still be the highest, so stamps cannot choose its replacement. A
   // mirror that has followed beyond the last message here has had all that this copy has.
   // A mirror that has restarted during a catch-up has later messages than its stamp covers, but not all before them.
-  const auto has_last_message = [&](const Copy& copy) {
-    return last < copy.state.known_end && (is_verified(copy.state) || copy.state.copy.stamp >= own.state.copy.stamp);
+  const auto has_last_message = [&](const Replica& replica) {
+    return last < replica.state.known_end &&
+           (is_verified(replica.state) || replica.state.replica.stamp >= own.state.replica.stamp);
   };
   // An in-sync mirror lacks only unconfirmed messages. Any other mirror may lack recent confirmed ones that this copy
   // still has, and those must not be given up to get older ones back. In doubt, the candidate wins and merges.
   const StoredInSync* stored = candidacy.last_in_sync;
-  const auto was_in_sync = [&](const Copy& copy) {
-    return stored != nullptr && contains(stored->nodes, copy.node) &&
-           copy.state.copy.stamp.epoch >= own.state.copy.stamp.epoch;
+  const auto was_in_sync = [&](const Replica& replica) {
+    return stored != nullptr && contains(stored->nodes, replica.node) &&
+           replica.state.replica.stamp.epoch >= own.state.replica.stamp.epoch;
   };
-  const Copy* best = nullptr;
-  for (const Copy& copy : std::span(copies).subspan(1)) {
-    const broker::Stamp& stamp = copy.state.copy.stamp;
-    const bool is_better =
-        has_damage ? stamp.epoch && (has_last_message(copy) || was_in_sync(copy)) : stamp > own.state.copy.stamp;
-    if (is_better && !is_damaged(copy.state) && (best == nullptr || stamp > best->state.copy.stamp)) best = &copy;
+  const Replica* best = nullptr;
+  for (const Replica& replica : std::span(replicas).subspan(1)) {
+    const broker::Stamp& stamp = replica.state.replica.stamp;
+    const bool is_better = has_damage ? stamp.epoch && (has_last_message(replica) || was_in_sync(replica))
+                                      : stamp > own.state.replica.stamp;
+    if (is_better && !is_damaged(replica.state) && (best == nullptr || stamp > best->state.replica.stamp))
+      best = &replica;
   }
   // A node that is still away may have a later copy than all these. A damaged owner waits long for it, unless a copy
   // here is known to be a full replacement.
@@ -232,7 +235,7 @@ ElectionDecision decide_among_mirrors(const Tally& tally) {
   // Damage may have taken messages that only an absent node still has. If the catalog cannot protect that copy yet, the
   // wait ends only with the return or the removal of the node.
   const bool may_need_absent = has_damage && (best == nullptr || !was_in_sync(*best));
-  if (may_need_absent && !absent.empty() && candidacy.catalog.feature_level() < kRetainedCopies.level)
+  if (may_need_absent && !absent.empty() && candidacy.catalog.feature_level() < kRetainedReplicas.level)
     return ElectionWait{kNever, tally.silent, awaited};
 
   ElectionWin win;
@@ -240,29 +243,30 @@ ElectionDecision decide_among_mirrors(const Tally& tally) {
     if (node.id != own.node && candidacy.queue.is_stored_on(node.id) && !tally.answers.contains(node.id))
       win.unmerged.push_back(node.id);
   });
-  list_copies_ahead(copies, win);
+  list_replicas_ahead(replicas, win);
   // A verified successor would hold no election, and so would not list the absent copies.
   if (best == nullptr || (may_need_absent && !win.unmerged.empty())) return win;
   return Concession{best->node};
 }
 
 // The replicas of the other voters that have answered and may contain messages.
-std::vector<Copy> other_copies(const Tally& tally) {
-  std::vector<Copy> copies(tally.copies.begin() + 1, tally.copies.end());
-  std::erase_if(copies, [&](const Copy& copy) {
+std::vector<Replica> other_replicas(const Tally& tally) {
+  std::vector<Replica> replicas(tally.replicas.begin() + 1, tally.replicas.end());
+  std::erase_if(replicas, [&](const Replica& replica) {
     // A copy keeps its messages if damage has taken its stamp, or if the stamp is from a discarded generation. A node
     // without a copy reports no end.
-    return copy.state.copy == broker::kDroppedCopy && copy.state.known_end == 0;
+    return replica.state.replica == broker::kDroppedReplica && replica.state.known_end == 0;
   });
-  return copies;
+  return replicas;
 }
 
 // Returns the undamaged replica with the highest stamp, or null. Below its known_end, that replica lacks only messages
 // that were removed.
-const Copy* find_best_intact(const std::vector<Copy>& copies) {
-  const Copy* best = nullptr;
-  for (const Copy& copy : copies)
-    if (!is_damaged(copy.state) && (best == nullptr || copy.state.copy.stamp > best->state.copy.stamp)) best = &copy;
+const Replica* find_best_intact(const std::vector<Replica>& replicas) {
+  const Replica* best = nullptr;
+  for (const Replica& replica : replicas)
+    if (!is_damaged(replica.state) && (best == nullptr || replica.state.replica.stamp > best->state.replica.stamp))
+      best = &replica;
   return best;
 }
 
@@ -273,21 +277,22 @@ ElectionDecision plan_merge(const Tally& tally, ElectionWin win) {
   std::vector<NodeId> silent;
   for (const NodeId node : mergeable_nodes(tally.candidacy.catalog, queue)) {
     const auto answer = tally.answers.find(node);
-    const broker::UnmergedCopy* copy = queue.retained->find_unmerged(node);
+    const broker::UnmergedReplica* replica = queue.retained->find_unmerged(node);
     if (answer == tally.answers.end())
       silent.push_back(node);
-    else if (std::optional<MergeSource> source = copy ? merge_source_of(*copy, answer->second.copy) : std::nullopt)
+    else if (std::optional<MergeSource> source =
+                 replica ? merge_source_of(*replica, answer->second.replica) : std::nullopt)
       win.merged.push_back(*std::move(source));
   }
   if (const Instant until = tally.began_at + kShortElectionWait_ms; !silent.empty() && tally.now < until)
     return ElectionWait{until, silent};
   if (!is_damaged(tally.candidacy.own)) return win;
 
-  const std::vector<Copy> copies = other_copies(tally);
-  const Copy* best = find_best_intact(copies);
-  for (const Copy& copy : copies) {
-    const bool is_covered = best != nullptr && copy.node != best->node;
-    win.merged.push_back({copy.node, broker::PositionSet::all_from(is_covered ? best->state.known_end : 1)});
+  const std::vector<Replica> replicas = other_replicas(tally);
+  const Replica* best = find_best_intact(replicas);
+  for (const Replica& replica : replicas) {
+    const bool is_covered = best != nullptr && replica.node != best->node;
+    win.merged.push_back({replica.node, broker::PositionSet::all_from(is_covered ? best->state.known_end : 1)});
   }
   // The merge cannot place the messages of a stream whose offsets are lost.
   if (best != nullptr && queue.type != broker::QueueType::stream)
@@ -315,14 +320,14 @@ ElectionDecision decide_election(const Candidacy& candidacy, const StampAnswers&
   Tally tally{candidacy, answers, began_at, now, {{queue.owner, candidacy.own}}};
   for (const NodeId node : voters_of(candidacy.catalog, queue)) {
     if (const auto answer = answers.find(node); answer != answers.end())
-      tally.copies.push_back({node, answer->second});
+      tally.replicas.push_back({node, answer->second});
     else
       tally.silent.push_back(node);
   }
   // No owner has served in this epoch or a later one yet. So such a stamp comes from a discarded generation, and says
   // nothing about the messages of this one.
-  for (Copy& one : tally.copies)
-    if (one.state.copy.stamp.epoch >= queue.ref.epoch) one.state.copy = broker::kDroppedCopy;
+  for (Replica& one : tally.replicas)
+    if (one.state.replica.stamp.epoch >= queue.ref.epoch) one.state.replica = broker::kDroppedReplica;
 
   ElectionDecision decision = queue.has_members() ? decide_among_members(tally) : decide_among_mirrors(tally);
   if (auto* win = std::get_if<ElectionWin>(&decision)) return plan_merge(tally, std::move(*win));

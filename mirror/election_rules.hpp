@@ -11,7 +11,7 @@
 //   2. all members have answered, and no undamaged replica has a higher stamp.
 //
 // An absent member must not block the queue forever, so after a timeout a majority of undamaged replicas decides. The
-// winner then lists the absent replicas as unmerged (retained_copies.hpp).
+// winner then lists the absent replicas as unmerged (retained_replicas.hpp).
 //
 // The new owner of a classic queue was in sync, so it holds every confirmed message unless its disk has lost some. It
 // runs an election only if its replica was recovered from disk, or an unmerged replica is reachable. It concedes only

@@ -12,7 +12,7 @@ mirror_sources = files(
   'owner_transfers.cpp',
   'quorum.cpp',
   'replicator.cpp',
-  'retained_copies.cpp',
+  'retained_replicas.cpp',
   'verification.cpp',
 )
 mirror_lib = static_library('mirror', mirror_sources, include_directories: root_include, cpp_pch: '../broker/catalog/pch/broker.hpp', dependencies: broker_dep)

@@ -101,9 +101,9 @@ struct StampRequest {};
 
 // A replica's answer in an election: how recent and how trustworthy it is. A mirror answers only once it is in the
 // epoch of the request. From then on it ignores former owners, so the answer stays true. For a classic queue, a node
-// without a mirror answers too, with kDroppedCopy.
+// without a mirror answers too, with kDroppedReplica.
 struct StampResponse {
-  broker::CopyState copy;
+  broker::ReplicaState replica;
   bool has_stopped_in_order = false;  // the node's previous process shut down cleanly, so no write was cut off
   Position known_end = 0;             // the replica has received every confirmed message below this position
 };

@@ -44,7 +44,7 @@ std::set<std::pair<Level, Position>> find_conflicts(const Mirror& mirror, std::s
 void Mirror::load(broker::QueueContents contents) {
   gets_new_positions_ &= contents.next_position == 1;
   next_position_ = std::max(next_position_, contents.next_position);
-  copy_ = contents.copy;
+  replica_ = contents.replica;
   arrivals_ = std::move(contents.arrivals);
   storage_ = std::move(contents.storage);
   if (storage_ != nullptr) storage_->set_mirrored(false);
@@ -58,7 +58,7 @@ void Mirror::load(broker::QueueContents contents) {
 broker::QueueContents Mirror::take_contents() {
   broker::QueueContents contents;
   contents.next_position = next_position_;
-  contents.copy = copy_;
+  contents.replica = replica_;
   contents.replicated_end = has_caught_up_ ? next_position_ : 0;
   contents.arrivals = std::exchange(arrivals_, {});
   contents.messages.reserve(messages_.size());
@@ -166,15 +166,15 @@ void Mirror::on(const ReplicationBatch& batch, const Now& now, MirrorEffects& ef
 // completes a catch-up needs a sync even if no message came with it: the owner may confirm inherited messages once a
 // majority has a stamp of its epoch, and the next election must find that stamp.
 void Mirror::advance_stamp(const ReplicationBatch& batch, MirrorEffects& effects) {
-  copy_ = {{ref_.epoch, batch.index}, broker::Trust::verified};
+  replica_ = {{ref_.epoch, batch.index}, broker::Trust::verified};
   known_end_before_catch_up_.reset();
   wrote_wal_ |= durable_ && batch.completes;
-  if (wrote_wal_) effects.wal.stamp(ref_.id, copy_);
+  if (wrote_wal_) effects.wal.stamp(ref_.id, replica_);
 }
 
 void Mirror::mark_damaged(broker::WalRecordWriter& wal) {
-  copy_.trust = broker::Trust::damaged;
-  if (durable_) wal.stamp(ref_.id, copy_);
+  replica_.trust = broker::Trust::damaged;
+  if (durable_) wal.stamp(ref_.id, replica_);
   // Only a new catch-up may make the copy verified again, not the next batch of the present replication.
   set_epoch(ref_);
 }
@@ -184,8 +184,8 @@ void Mirror::mark_damaged(broker::WalRecordWriter& wal) {
 // new messages overtake the missing ones.
 Position Mirror::known_end() const {
   if (known_end_before_catch_up_) return *known_end_before_catch_up_;
-  const Position first = broker::first_position(copy_.stamp.epoch);
-  return broker::epoch_of(next_position_ - 1) == copy_.stamp.epoch ? std::max(first, next_position_) : first;
+  const Position first = broker::first_position(replica_.stamp.epoch);
+  return broker::epoch_of(next_position_ - 1) == replica_.stamp.epoch ? std::max(first, next_position_) : first;
 }
 
 bool Mirror::defer(const ReplicationBatch& batch) {

@@ -58,9 +58,9 @@ struct MirrorEffects {
 class Mirror final : public broker::QueueMessages {
  public:
   // `levels`: priority levels of the queue. `durable`: the queue and its persistent messages survive a restart.
-  // `is_first_copy`: the WAL has no records of the queue.
-  Mirror(QueueRef ref, std::size_t levels, bool durable, bool is_first_copy = false)
-      : QueueMessages(ref), levels_(levels), durable_(durable), gets_new_positions_(is_first_copy) {}
+  // `is_first_replica`: the WAL has no records of the queue.
+  Mirror(QueueRef ref, std::size_t levels, bool durable, bool is_first_replica = false)
+      : QueueMessages(ref), levels_(levels), durable_(durable), gets_new_positions_(is_first_replica) {}
 
   // Moves all contents out; the mirror is empty afterwards.
   broker::QueueContents take_contents();
@@ -90,7 +90,7 @@ class Mirror final : public broker::QueueMessages {
   bool is_replicating() const { return replication_id_ != 0; }
 
   // What this replica reports in an election: its stamp, and whether it is verified, unverified or damaged.
-  const broker::CopyState& copy() const { return copy_; }
+  const broker::ReplicaState& replica() const { return replica_; }
   // Records that this replica may lack messages that its stamp covers. The mark stays until a new catch-up completes.
   void mark_damaged(broker::WalRecordWriter& wal);
   // The position below which this replica has received every confirmed message. Reported in StampResponse.
@@ -189,7 +189,7 @@ class Mirror final : public broker::QueueMessages {
   bool gets_new_positions_;
   // This replica's stamp and trust. The stamp does not advance during a catch-up, because only a complete replica may
   // claim the owner's batches. The stamp on disk may be lower: batches without persistent messages do not update it.
-  broker::CopyState copy_;
+  broker::ReplicaState replica_;
   bool has_started_ = false;                      // an owner has started replication at least once
   bool has_caught_up_ = false;                    // the catch-up of the current replication id is complete
   std::vector<broker::PeerRecordsRef> deferred_;  // unapplied catch-up batches; only if there is a sender table

@@ -69,7 +69,7 @@ void MirrorHost::on_replication(NodeId from, const ReplicationMessage& message, 
     // An unmerged copy of any queue is asked until it answers, also if damage has left nothing of it.
     const bool is_awaited = queue != nullptr && (!queue->has_members() || !queue->retained->unmerged.empty());
     if (std::holds_alternative<StampRequest>(message.content) && is_awaited)
-      effects.outbound_replication.push_back({from, {message.queue, StampResponse{broker::kDroppedCopy}}});
+      effects.outbound_replication.push_back({from, {message.queue, StampResponse{broker::kDroppedReplica}}});
     const auto* start = std::get_if<StartReplication>(&message.content);
     if (start != nullptr && queue != nullptr && !queue->retained->unmerged.empty())
       effects.outbound_replication.push_back({from, {message.queue, MirrorPositions{start->replication_id}}});
@@ -80,7 +80,7 @@ void MirrorHost::on_replication(NodeId from, const ReplicationMessage& message, 
   if (hosted->mirror.ref().epoch != message.queue.epoch) return;
   hosted->owner = from;
   // A replica from a discarded generation is not trusted either, but says nothing about the disk.
-  const broker::CopyState before = hosted->mirror.copy();
+  const broker::ReplicaState before = hosted->mirror.replica();
   const bool is_of_other_generation =
       before.stamp.epoch && broker::offset_of(before.stamp.epoch) != catalog_.counters().epoch_offset;
   const bool was_damaged = before.trust == broker::Trust::damaged && !is_of_other_generation;
@@ -98,10 +98,10 @@ void MirrorHost::on_replication(NodeId from, const ReplicationMessage& message, 
     hosted->mirror.on(*batch, now, out);
   else if (std::holds_alternative<StampRequest>(message.content))
     replies.push_back(
-        {message.queue, StampResponse{hosted->mirror.copy(), has_stopped_in_order_, hosted->mirror.known_end()}});
+        {message.queue, StampResponse{hosted->mirror.replica(), has_stopped_in_order_, hosted->mirror.known_end()}});
   deferred_bytes_ -= std::exchange(hosted->deferred_bytes, hosted->mirror.deferred_bytes());
   deferred_bytes_ += hosted->deferred_bytes;
-  if (was_damaged && hosted->mirror.copy().trust != broker::Trust::damaged) ++repaired_copies_;
+  if (was_damaged && hosted->mirror.replica().trust != broker::Trust::damaged) ++repaired_replicas_;
   on_verify_request(*hosted, message.content, effects, replies);
   paging_.update(hosted->paged);
   for (ReplicationMessage& reply : replies) effects.outbound_replication.push_back({from, std::move(reply)});

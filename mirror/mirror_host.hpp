@@ -58,7 +58,7 @@ class MirrorHost {
   void set_stopped_in_order(bool on) { has_stopped_in_order_ = on; }
   bool has_stopped_in_order() const { return has_stopped_in_order_; }
   // The number of damaged replicas that a catch-up has repaired since this process started.
-  std::uint64_t repaired_copies() const { return repaired_copies_; }
+  std::uint64_t repaired_replicas() const { return repaired_replicas_; }
 
   // Returns null if this shard hosts no mirror of the queue.
   Mirror* find(QueueId id) {
@@ -100,8 +100,8 @@ class MirrorHost {
 
  private:
   struct LocalMirror {
-    LocalMirror(QueueRef ref, std::size_t levels, bool durable, bool is_first_copy)
-        : mirror(ref, levels, durable, is_first_copy) {}
+    LocalMirror(QueueRef ref, std::size_t levels, bool durable, bool is_first_replica)
+        : mirror(ref, levels, durable, is_first_replica) {}
 
     Mirror mirror;
     broker::PagedMessages paged{mirror};
@@ -128,7 +128,7 @@ class MirrorHost {
   broker::PagingLists& paging_;
   FlatMap<QueueId, std::unique_ptr<LocalMirror>> mirrors_;
   // The existing queues whose mirror this process has dropped. The WAL contains a removal of their messages, and a
-  // later mirror may receive the same messages again, so it must be constructed with `is_first_copy` false.
+  // later mirror may receive the same messages again, so it must be constructed with `is_first_replica` false.
   std::set<QueueId> dropped_;
   std::vector<QueueId> ack_due_;    // mirrors with input or an fsync since the last send_acks()
   std::vector<QueueId> pending_;    // mirrors with acks that wait for the WAL or for paging
@@ -138,7 +138,7 @@ class MirrorHost {
   std::optional<std::int64_t> lowest_lead_ms_;
   bool is_paging_behind_ = false;
   bool has_stopped_in_order_ = false;
-  std::uint64_t repaired_copies_ = 0;
+  std::uint64_t repaired_replicas_ = 0;
 };
 
 }  // namespace warren::mirror

@@ -184,7 +184,7 @@ struct MirrorProgress {
   bool join_proposed = false;
   bool removal_proposed = false;  // this member's removal from the in-sync set is proposed; cleared like join_proposed
   bool is_offline = false;        // this member is down or unreachable; implies State::disconnected
-  bool is_unmerged = false;       // missed an election (broker::UnmergedCopy); implies State::disconnected
+  bool is_unmerged = false;       // missed an election (broker::UnmergedReplica); implies State::disconnected
   bool is_member = false;         // counts toward the majority: the queue has members, and this one is not joining
   bool is_leaving = false;        // this member is to be removed from the queue's members
   // True if the last timed batch took longer than broker::timeouts::kMirrorLag_ms to become durable on the mirror. Only

@@ -68,9 +68,9 @@ class Quorum {
   static bool is_member_after(const Change& change, const MirrorProgress& progress);
   template <class Wanted>
   bool is_majority_after(const Change& change, Mirrors mirrors, const Wanted& wanted) const {
-    std::size_t copies = 1;
-    for (const MirrorProgress& progress : mirrors) copies += is_member_after(change, progress) && wanted(progress);
-    return 2 * copies > seats_after(change);
+    std::size_t replicas = 1;
+    for (const MirrorProgress& progress : mirrors) replicas += is_member_after(change, progress) && wanted(progress);
+    return 2 * replicas > seats_after(change);
   }
   using BatchOf = std::uint64_t (MirrorProgress::*)() const;
   std::uint64_t reached_by_majority(const Change& change, Mirrors mirrors, std::uint64_t last_index,

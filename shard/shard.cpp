@@ -36,7 +36,7 @@ std::size_t spare_capacity(const QueueHost& queues, QueueId id, Instant now) {
 // A new copy passes through the WAL, whose files stay: that takes its size once more, but at most that of all WALs. And
 // a disk that the planner has filled to the brim would raise its alarm with the next publishes, so the limit of free
 // space is kept twice.
-std::uint64_t room_for_copies(std::uint64_t free_bytes, const ShardSettings& settings) {
+std::uint64_t room_for_replicas(std::uint64_t free_bytes, const ShardSettings& settings) {
   const std::uint64_t wal_bytes =
       settings.storage.segment_bytes * (settings.storage.segments_kept + 3) * settings.shards;
   const std::uint64_t spare = free_bytes - std::min(free_bytes, settings.disk_free_limit_bytes);
@@ -49,7 +49,7 @@ bool has_unverified_member(const QueueHost& queues, const broker::Catalog& catal
   queues.for_each([&](QueueId id) {
     const broker::QueueDefinition* queue = catalog.queue(id);
     is_found |= queue != nullptr && queue->has_members() && !queue->mirrors.empty() &&
-                queues.copy_state(id)->trust == broker::Trust::unverified;
+                queues.replica_state(id)->trust == broker::Trust::unverified;
   });
   return is_found;
 }
@@ -240,7 +240,7 @@ void Shard::on(ResourceUsage& input) {
   }
   flow_.alarms().check(input, settings_.memory_high_watermark_bytes, settings_.disk_free_limit_bytes);
   queries_.record_usage(input, sessions_.counts().interval());
-  control_->report_space(queues_.measure_sizes(), room_for_copies(input.disk_free_bytes, settings_));
+  control_->report_space(queues_.measure_sizes(), room_for_replicas(input.disk_free_bytes, settings_));
   flow_.update_alarms();
   flow_.check_paused_publishers();
   sessions_.relieve_memory({input.memory_used_bytes, settings_.memory_high_watermark_bytes});

@@ -226,7 +226,7 @@ CheckError ReplicatedCatalog::NodeCommands::execute(const RemoveNode& command) {
   // A node that is down is no mirror.
   const bool is_down_owner = !node->running && catalog_.queues_of(node->id) != 0;
   if (is_down_owner && Assigner(catalog_, changes_).remove_node_from_some(node->id, NodeExit::removal)) return {};
-  if (!node->running && Assigner(catalog_, changes_).release_some_copies(node->id)) return {};
+  if (!node->running && Assigner(catalog_, changes_).release_some_replicas(node->id)) return {};
   const auto found =
       std::ranges::lower_bound(catalog_.nodes_, command.node, {}, [](const auto& held) { return held->id; });
   NodeRemoved removed{std::move(**found)};

@@ -151,7 +151,7 @@ struct OwnerChanged {
   NodeId to;
   bool is_unsynced = false;  // `to` was a mirror outside the in-sync set, and may lack confirmed messages
   // The last complete copy has left the cluster with `from`. The queue continues, but without its messages.
-  bool has_lost_all_copies = false;
+  bool has_lost_all_replicas = false;
 };
 // The mirrors, the in-sync set, `syncing`, `group`, `move` or the type changed. May accompany OwnerChanged.
 struct MirrorsChanged {

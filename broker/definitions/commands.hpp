@@ -297,11 +297,11 @@ struct ChangeMembers {
 };
 
 // Replaces QueueDefinition::retained. The winner of an election adds the copies that it could not ask, before it
-// serves. A serving owner takes out those that it does not need any more. Requires: the feature kRetainedCopies.
+// serves. A serving owner takes out those that it does not need any more. Requires: the feature kRetainedReplicas.
 struct SetRetained {
   QueueRef queue;
   std::uint64_t mirrors_version = 0;  // as in SetInSync
-  RetainedCopies copies = {};
+  RetainedReplicas replicas = {};
 
   QueueRef decided_in() const { return queue; }
 };

@@ -240,7 +240,7 @@ struct QueueMove {
 
 // A copy that has missed an election whose winner may have lacked confirmed messages (docs/internals/election.md). It
 // gets no batches, which would erase these messages, until an owner has merged it.
-struct UnmergedCopy {
+struct UnmergedReplica {
   static constexpr std::size_t kGapsMax = 16;
 
   // A replica's last batch, as in broker::Stamp.
@@ -256,24 +256,25 @@ struct UnmergedCopy {
   std::optional<WinnerStamp> stamp = {};
   // The first and the last position of each range that the winner lacked, ascending. Not empty.
   std::vector<Position> gaps = {};
-  friend bool operator==(const UnmergedCopy&, const UnmergedCopy&) = default;
+  friend bool operator==(const UnmergedReplica&, const UnmergedReplica&) = default;
 };
 
 // The copies of a durable queue that stay as they are, because each may be the last one with a confirmed message. Only
-// an owner that has won its election releases one, or the removal of its node. Empty below the feature kRetainedCopies.
-struct RetainedCopies {
+// an owner that has won its election releases one, or the removal of its node. Empty below the feature
+// kRetainedReplicas.
+struct RetainedReplicas {
   // The nodes that have lost their place as a mirror or as the owner of a classic queue, and have not got one again.
   std::vector<NodeId> former_mirrors = {};
-  std::vector<UnmergedCopy> unmerged = {};  // of nodes in any role, each at most once
+  std::vector<UnmergedReplica> unmerged = {};  // of nodes in any role, each at most once
   // Absent nodes for which an election or a chunk repair has waited because of damage. Together with `unmerged`, at
   // most limits::kNodesMax.
   std::vector<NodeId> awaited = {};
-  friend bool operator==(const RetainedCopies&, const RetainedCopies&) = default;
+  friend bool operator==(const RetainedReplicas&, const RetainedReplicas&) = default;
 
   bool empty() const { return former_mirrors.empty() && !has_protected(); }
   // Null if the node has no entry in `unmerged`.
-  const UnmergedCopy* find_unmerged(NodeId node) const {
-    const auto found = std::ranges::find(unmerged, node, &UnmergedCopy::node);
+  const UnmergedReplica* find_unmerged(NodeId node) const {
+    const auto found = std::ranges::find(unmerged, node, &UnmergedReplica::node);
     return found == unmerged.end() ? nullptr : &*found;
   }
   // A replica is *protected* while it is unmerged or awaited: no owner replicates to it.
@@ -282,7 +283,7 @@ struct RetainedCopies {
   // Each node once, those of `unmerged` first.
   std::vector<NodeId> protected_nodes() const {
     std::vector<NodeId> nodes;
-    for (const UnmergedCopy& copy : unmerged) nodes.push_back(copy.node);
+    for (const UnmergedReplica& replica : unmerged) nodes.push_back(replica.node);
     for (const NodeId node : awaited)
       if (!contains(nodes, node)) nodes.push_back(node);
     return nodes;
@@ -326,7 +327,7 @@ struct QueueDefinition {
   Sparse<EpochHistory> history = {};
   Sparse<Partitioning> partitioning = {};
   Sparse<MemberGroup> group = {};
-  Sparse<RetainedCopies> retained = {};
+  Sparse<RetainedReplicas> retained = {};
   Sparse<QueueControls> controls = {};
 
   // Whether the owner and the mirrors are fixed nodes, of which a majority must have each message.
@@ -345,9 +346,9 @@ struct QueueDefinition {
   QueueId whole_id() const { return is_partition() ? partitioning->first : ref.id; }
   bool exclusive() const { return static_cast<bool>(exclusive_owner.id); }
   bool mirrored_by(NodeId node) const { return std::find(mirrors.begin(), mirrors.end(), node) != mirrors.end(); }
-  bool has_copy_on(NodeId node) const { return owner == node || mirrored_by(node); }
+  bool has_replica_on(NodeId node) const { return owner == node || mirrored_by(node); }
   // Also counts a retained copy, which gets no new messages.
-  bool is_stored_on(NodeId node) const { return has_copy_on(node) || retained->has(node); }
+  bool is_stored_on(NodeId node) const { return has_replica_on(node) || retained->has(node); }
   // Returns whether the queue and its messages survive a restart of its node. An exclusive queue ends with its
   // connection.
   bool survives_restart() const { return durable && !exclusive(); }
@@ -358,7 +359,7 @@ struct RebalanceScope {
   std::optional<QueueType> type = {};  // none: all
   std::string vhost_pattern = {};      // regular expressions; an empty one matches every name
   std::string queue_pattern = {};
-  bool keeps_copies = false;  // only owners change, so no messages are copied
+  bool keeps_replicas = false;  // only owners change, so no messages are copied
   friend bool operator==(const RebalanceScope&, const RebalanceScope&) = default;
 };
 

@@ -146,7 +146,7 @@ void Dispatcher::tick(Instant now) {
   step(parts_.freshness, Update{}, now);
   step(parts_.start_check, Update{}, now);
   step(parts_.health, CheckHealth{parts_.liveness.own_status().disk}, now);
-  step(parts_.placement, PlaceCopies{parts_.liveness.own_status()}, now);
+  step(parts_.placement, PlaceReplicas{parts_.liveness.own_status()}, now);
   step(parts_.announcements, Update{}, now);
   step(parts_.proposals, Update{}, now);
   step(parts_.recovery, AnnounceGeneration{parts_.membership.peers(parts_.view())}, now);

@@ -90,16 +90,16 @@ struct RejoinResponse {
   std::string error = {};  // error text; empty: the node may join
   // Names the data that only the lost disk had, and how to proceed. May be empty.
   std::string lost_data_warning = {};
-  bool needs_data = false;       // the error persists until the node's data is restored or an operator accepts its loss
-  std::string only_copies = {};  // with `needs_data`: names the queues that only the lost disk had
-  bool is_running = false;       // the error persists until the cluster notices that the former process has ended
+  bool needs_data = false;  // the error persists until the node's data is restored or an operator accepts its loss
+  std::string only_replicas = {};  // with `needs_data`: names the queues that only the lost disk had
+  bool is_running = false;         // the error persists until the cluster notices that the former process has ended
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
     visit.text(1, self.error);
     visit.text(2, self.lost_data_warning);
     visit.flag(3, self.needs_data);
-    visit.text(4, self.only_copies);
+    visit.text(4, self.only_replicas);
     visit.flag(5, self.is_running);
   }
 };

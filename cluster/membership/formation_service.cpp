@@ -23,7 +23,7 @@ std::string describe_queues(const std::vector<QueueName>& queues) {
 
 // The durable queues of a node that is down, of which no other node has all messages. A classic queue with a mirror in
 // sync has another owner by now. One with further members may only lack its majority.
-std::vector<QueueName> only_copies_of(const broker::Catalog& catalog, NodeId node) {
+std::vector<QueueName> only_replicas_of(const broker::Catalog& catalog, NodeId node) {
   std::vector<QueueName> queues;
   catalog.for_each_vhost([&](const broker::VhostDefinition& vhost) {
     catalog.for_each_queue_and_partition(vhost.id, [&](const broker::QueueDefinition& queue) {
@@ -103,7 +103,7 @@ void FormationService::rejoin(std::uint64_t rpc_id, const RejoinRequest& request
     return reply({.error = fmt::format("the previous process of node {} is still marked as running; {}", name, advice),
                   .is_running = true});
   }
-  std::string queues = describe_queues(only_copies_of(view.catalog(), known->id));
+  std::string queues = describe_queues(only_replicas_of(view.catalog(), known->id));
   if (!queues.empty() && !request.is_forced)
     return reply(
         {.error = fmt::format(
@@ -111,11 +111,11 @@ void FormationService::rejoin(std::uint64_t rpc_id, const RejoinRequest& request
              "its data. If the data is lost, run 'warrenctl -n {0} force_boot' to join without it",
              name, queues),
          .needs_data = true,
-         .only_copies = queues});
+         .only_replicas = queues});
   // A member cannot change its type, so the node joins as one that the cluster has never known.
   if (request.kind != broker::NodeKind::none && request.kind != known->kind) {
     if (const auto loss = loss_by_removal(view.catalog(), known->id); loss && !request.is_forced)
-      return reply({.error = loss->message, .needs_data = true, .only_copies = describe_queues(loss->queues)});
+      return reply({.error = loss->message, .needs_data = true, .only_replicas = describe_queues(loss->queues)});
     pending_rejoins_[rpc_id] = {name, {}};
     return effects.proposals.push_back({rpc_id, broker::RemoveNode{known->id, request.lost_incarnation}});
   }

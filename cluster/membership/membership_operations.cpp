@@ -271,7 +271,7 @@ void MembershipOperations::on_replaced(const RpcResult& result, const Membership
   if (response->needs_data)
     return fail({would_lose, fmt::format("the cluster still lists node {}, which held the only replica of {}. Start "
                                          "the node with its former data, or use --accept-loss to join without it",
-                                         self_.name, response->only_copies)},
+                                         self_.name, response->only_replicas)},
                 effects);
   if (!response->error.empty()) return fail({response->is_running ? still_running : failed, response->error}, effects);
   proceed(view, effects);

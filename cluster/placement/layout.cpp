@@ -85,7 +85,7 @@ LayoutReader::LayoutReader(const broker::Catalog& catalog, LayoutRequest request
   if (request_.rebalance) {
     vhost_pattern_ = compiled_unless_empty(request_.rebalance->vhost_pattern);
     queue_pattern_ = compiled_unless_empty(request_.rebalance->queue_pattern);
-    layout_.keeps_copies = request_.rebalance->keeps_copies;
+    layout_.keeps_replicas = request_.rebalance->keeps_replicas;
   }
   catalog.for_each_node([&](const broker::NodeDefinition& node) {
     if (node.kind != broker::NodeKind::witness) read_node(catalog, node);
@@ -101,7 +101,7 @@ void LayoutReader::read_node(const broker::Catalog& catalog, const broker::NodeD
   read.is_decommissioning = node.decommissioning || node.id == request_.decommissioned;
   read.takes_part =
       read.runs && !node.draining && !read.is_decommissioning && node.health == broker::NodeHealth::healthy;
-  read.takes_copies = read.takes_part && !contains(request_.without_new_copies, node.id);
+  read.takes_replicas = read.takes_part && !contains(request_.without_new_replicas, node.id);
   read.takes_owners = read.takes_part && !contains(request_.without_new_owners, node.id);
   read.is_lost = !node.running && contains(request_.lost, node.id);
   if (const auto space = request_.space.find(node.id); space != request_.space.end())
@@ -133,8 +133,8 @@ void LayoutReader::read_queue(const broker::Catalog& catalog, const broker::Queu
   read.is_moving = is_moving(catalog, queue);
   read.is_blocked = !read.is_moving && (!queue.group->joining.empty() || !queue.group->leaving.empty());
   read.is_selected = !read.is_temporary && is_selected(catalog, queue) && !has_mirror_outside_policy(catalog, queue);
-  if (queue.has_members() && (request_.restores_members || (read.is_selected && !layout_.keeps_copies)))
-    read.wanted_copies = target_members(catalog, queue, request_.target_group_size);
+  if (queue.has_members() && (request_.restores_members || (read.is_selected && !layout_.keeps_replicas)))
+    read.wanted_replicas = target_members(catalog, queue, request_.target_group_size);
   if (const auto space = request_.space.find(queue.owner); space != request_.space.end())
     read.bytes = space->second.queues.bytes_of(read.id);
   // The part that has arrived already counts twice, which is safe.
@@ -147,15 +147,15 @@ bool LayoutReader::read_places(const broker::QueueDefinition& queue, LayoutQueue
   const broker::QueueMove& move = queue.move;
   const auto add_unless_leaving = [&](NodeId node) {
     const NodeIndex index = index_of(node);
-    if (index != kNoNode && node != move.from && !contains(queue.group->leaving, node)) read.copies.set(index);
+    if (index != kNoNode && node != move.from && !contains(queue.group->leaving, node)) read.replicas.set(index);
   };
   add_unless_leaving(queue.owner);
   std::ranges::for_each(queue.mirrors, add_unless_leaving);
-  if (index_of(queue.owner) == kNoNode || read.copies.none()) return false;
+  if (index_of(queue.owner) == kNoNode || read.replicas.none()) return false;
   read.owner = index_of(move.takes_over || move.from == queue.owner ? move.to : queue.owner);
   // An owner that leaves the members chooses its successor itself, so any of them is a fair guess.
-  if (read.owner == kNoNode || !read.copies[read.owner])
-    for (read.owner = 0; !read.copies[read.owner];) ++read.owner;
+  if (read.owner == kNoNode || !read.replicas[read.owner])
+    for (read.owner = 0; !read.replicas[read.owner];) ++read.owner;
   return true;
 }
 

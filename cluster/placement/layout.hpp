@@ -33,8 +33,8 @@ struct LayoutNode {
   bool runs = false;   // the node is running and reachable
   // The node is running, healthy, and neither draining nor decommissioning. Load is balanced only among such nodes.
   bool takes_part = false;
-  bool takes_copies = false;  // may receive new replicas; implies `takes_part`
-  bool takes_owners = false;  // may become the owner of queues that it already replicates; implies `takes_part`
+  bool takes_replicas = false;  // may receive new replicas; implies `takes_part`
+  bool takes_owners = false;    // may become the owner of queues that it already replicates; implies `takes_part`
   bool is_decommissioning = false;
   bool is_lost = false;    // down for so long that its queue replicas are replaced on other nodes
   bool is_needed = false;  // some queue still needs the node (broker::needs_node); set only if `is_decommissioning`
@@ -53,29 +53,29 @@ struct LayoutQueue {
   broker::QueueType type = broker::QueueType::classic;
   QueueKind kind = QueueKind::single;
   NodeIndex owner = 0;
-  NodeSet copies = {};            // the nodes that hold a replica, including the owner
-  std::size_t wanted_copies = 0;  // the planner adds replicas until there are this many
-  QueueId partition_of = {};      // the partitioned queue; none if this is not a partition, or a retired one
-  bool has_fixed_nodes = false;   // a policy dictates the replica nodes (broker::has_fixed_nodes)
-  bool is_temporary = false;      // transient and without mirrors: it moves only if its node must be emptied
-  bool is_available = false;      // the owner is running and, for a queue with members, so is a majority
-  bool is_moving = false;         // see is_moving(); the next move must wait
-  bool is_blocked = false;        // a change of its members waits for a node that is down
-  bool is_selected = false;       // the queue counts toward the balance, and may be moved to improve it
-  std::uint64_t bytes = 0;        // estimated size of one replica
+  NodeSet replicas = {};            // the nodes that hold a replica, including the owner
+  std::size_t wanted_replicas = 0;  // the planner adds replicas until there are this many
+  QueueId partition_of = {};        // the partitioned queue; none if this is not a partition, or a retired one
+  bool has_fixed_nodes = false;     // a policy dictates the replica nodes (broker::has_fixed_nodes)
+  bool is_temporary = false;        // transient and without mirrors: it moves only if its node must be emptied
+  bool is_available = false;        // the owner is running and, for a queue with members, so is a majority
+  bool is_moving = false;           // see is_moving(); the next move must wait
+  bool is_blocked = false;          // a change of its members waits for a node that is down
+  bool is_selected = false;         // the queue counts toward the balance, and may be moved to improve it
+  std::uint64_t bytes = 0;          // estimated size of one replica
 };
 
 struct Layout {
   std::vector<LayoutNode> nodes;
   // All queues except exclusive ones, in the order in which the planner considers them: by kind, and large queues last.
   std::vector<LayoutQueue> queues;
-  bool keeps_copies = true;  // balance only by changing owners, without moving replicas
+  bool keeps_replicas = true;  // balance only by changing owners, without moving replicas
 };
 
 // What the planner is asked to do, and the facts that it needs beyond the catalog.
 struct LayoutRequest {
   std::vector<NodeId> unreachable = {};
-  std::vector<NodeId> without_new_copies = {};  // nodes that must get no new replicas, for example due to an alarm
+  std::vector<NodeId> without_new_replicas = {};  // nodes that must get no new replicas, for example due to an alarm
   std::vector<NodeId> without_new_owners = {};
   std::vector<NodeId> lost = {};
   NodeId decommissioned = {};         // treat this node as decommissioning, for a dry run

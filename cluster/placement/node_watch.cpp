@@ -86,7 +86,7 @@ LayoutRequest NodeWatch::request(const broker::Catalog& catalog, Instant now) co
     }
     if (node.state.alarms != 0 || now < node.avoided_until ||
         (!is_asked && unchanged_ms < settings_.trigger_interval_ms))
-      request.without_new_copies.push_back(id);
+      request.without_new_replicas.push_back(id);
     if (node.state.alarms != 0 || (!rebalance.is_running() && unchanged_ms < settings_.owners_after_ms()))
       request.without_new_owners.push_back(id);
     if (is_automatic && settings_.replaces_members && is_lost(node, now)) request.lost.push_back(id);

@@ -37,8 +37,8 @@ std::string_view describe(Aim aim) {
     case Aim::missing_member: return "missing member";
     case Aim::zones: return "copies in one zone";
     case Aim::partitions: return "uneven partitions";
-    case Aim::copies_of_kind:
-    case Aim::copies: return "uneven copies";
+    case Aim::replicas_of_kind:
+    case Aim::replicas: return "uneven copies";
     case Aim::owners_of_kind:
     case Aim::owners: break;
   }
@@ -47,9 +47,12 @@ std::string_view describe(Aim aim) {
 
 // The first pass serves the first three aims.
 const Planner::Pass Planner::kPasses[] = {
-    {Aim::decommission},         {Aim::zones},          {Aim::partitions, true}, {Aim::partitions},
-    {Aim::copies_of_kind, true}, {Aim::copies_of_kind}, {Aim::copies, true},     {Aim::copies},
-    {Aim::owners_of_kind, true}, {Aim::owners_of_kind}, {Aim::owners, true},     {Aim::owners},
+    {Aim::decommission},           {Aim::zones},
+    {Aim::partitions, true},       {Aim::partitions},
+    {Aim::replicas_of_kind, true}, {Aim::replicas_of_kind},
+    {Aim::replicas, true},         {Aim::replicas},
+    {Aim::owners_of_kind, true},   {Aim::owners_of_kind},
+    {Aim::owners, true},           {Aim::owners},
 };
 
 Planner::Planner(Layout layout) : layout_(std::move(layout)) {}
@@ -67,7 +70,7 @@ bool Planner::plan_some(WorkBudget& work) {
       work.spend(kVisitUnits);
       LayoutQueue& queue = queues[visited_];
       if (!queue.is_available || queue.is_moving || (pass_ != 0 && !queue.is_selected)) continue;
-      work.spend(kCandidateUnits * queue.copies.count() * layout_.nodes.size());
+      work.spend(kCandidateUnits * queue.replicas.count() * layout_.nodes.size());
       if (pass_ == 0)
         repair(queue);
       else
@@ -83,10 +86,10 @@ void Planner::count(const LayoutQueue& queue, std::int32_t amount) {
   const auto kind = static_cast<std::size_t>(queue.kind);
   const std::int32_t selected = queue.is_selected ? amount : 0;
   for (NodeIndex node = 0; node < layout_.nodes.size(); ++node) {
-    if (!queue.copies[node]) continue;
-    every_copy_[node] += amount;
-    copies_of_kind_[kind][node] += selected;
-    copies_[node] += selected;
+    if (!queue.replicas[node]) continue;
+    every_replica_[node] += amount;
+    replicas_of_kind_[kind][node] += selected;
+    replicas_[node] += selected;
   }
   every_owner_[queue.owner] += amount;
   owners_of_kind_[kind][queue.owner] += selected;
@@ -94,8 +97,8 @@ void Planner::count(const LayoutQueue& queue, std::int32_t amount) {
   if (queue.partition_of) partitions_[queue.partition_of][queue.owner] += amount;
 }
 
-bool Planner::may_get_copy(const LayoutQueue& queue, NodeIndex node) {
-  if (!layout_.nodes[node].takes_copies || queue.copies[node]) return false;
+bool Planner::may_get_replica(const LayoutQueue& queue, NodeIndex node) {
+  if (!layout_.nodes[node].takes_replicas || queue.replicas[node]) return false;
   const bool fits = queue.bytes <= layout_.nodes[node].room_bytes;
   if (!fits) without_room_.set(node);
   return fits;
@@ -106,14 +109,14 @@ void Planner::carry_out(LayoutQueue& queue, Candidate candidate, Aim aim) {
   wave_.push_back({.queue = queue.id,
                    .mirrors_version = queue.mirrors_version,
                    .move = {id_of(candidate.to), id_of(candidate.from), candidate.takes_over},
-                   .adds_copy = candidate.to != kNoNode && !queue.copies[candidate.to],
+                   .adds_replica = candidate.to != kNoNode && !queue.replicas[candidate.to],
                    .aim = aim,
                    .bytes = queue.bytes});
   // A copy that leaves frees nothing yet: it may go last.
-  if (wave_.back().adds_copy) layout_.nodes[candidate.to].room_bytes -= queue.bytes;
+  if (wave_.back().adds_replica) layout_.nodes[candidate.to].room_bytes -= queue.bytes;
   count(queue, -1);
-  if (candidate.to != kNoNode) queue.copies.set(candidate.to);
-  if (candidate.from != kNoNode) queue.copies.reset(candidate.from);
+  if (candidate.to != kNoNode) queue.replicas.set(candidate.to);
+  if (candidate.from != kNoNode) queue.replicas.reset(candidate.from);
   if (candidate.takes_over) queue.owner = candidate.to;
   queue.is_moving = true;
   count(queue, 1);
@@ -126,11 +129,11 @@ void Planner::repair(LayoutQueue& queue) {
     const LayoutNode& node = layout_.nodes[from];
     // The catalog replaces a mirror of a classic queue as soon as its node is down.
     const bool must_go = node.is_decommissioning || (node.is_lost && queue.kind == QueueKind::with_members);
-    if (!queue.copies[from] || !must_go) continue;
+    if (!queue.replicas[from] || !must_go) continue;
     if (const std::optional<Candidate> move = evacuation(queue, from))
       return carry_out(queue, *move, node.is_decommissioning ? Aim::decommission : Aim::lost_member);
   }
-  if (queue.copies.count() >= queue.wanted_copies) return;
+  if (queue.replicas.count() >= queue.wanted_replicas) return;
   if (const NodeIndex to = best_destination(queue, kNoNode); to != kNoNode)
     carry_out(queue, {.to = to}, Aim::missing_member);
 }
@@ -141,7 +144,7 @@ std::optional<Planner::Candidate> Planner::evacuation(const LayoutQueue& queue, 
     if (const NodeIndex to = best_destination(queue, from); to != kNoNode) return Candidate{to, from, is_owner};
     // A queue gets fewer copies only if the cluster will be too small for them, not because a node is away just now.
     const auto could_take_it = [&](NodeIndex node) {
-      return !queue.copies[node] && !layout_.nodes[node].is_decommissioning;
+      return !queue.replicas[node] && !layout_.nodes[node].is_decommissioning;
     };
     if (is_any_node(layout_, could_take_it)) return std::nullopt;
   }
@@ -153,15 +156,15 @@ std::optional<Planner::Candidate> Planner::evacuation(const LayoutQueue& queue, 
 }
 
 NodeIndex Planner::best_destination(const LayoutQueue& queue, NodeIndex from) {
-  const auto may_get_it = [&](NodeIndex node) { return may_get_copy(queue, node); };
+  const auto may_get_it = [&](NodeIndex node) { return may_get_replica(queue, node); };
   return best_node(layout_, may_get_it, [&](NodeIndex node) {
     const std::int32_t partitions = from == queue.owner ? partitions_on(queue, node) : 0;
-    return std::tuple(copies_in_zone(queue, node, from), partitions, every_copy_[node]);
+    return std::tuple(replicas_in_zone(queue, node, from), partitions, every_replica_[node]);
   });
 }
 
 NodeIndex Planner::best_successor(const LayoutQueue& queue) const {
-  const auto may_own_it = [&](NodeIndex node) { return layout_.nodes[node].takes_part && queue.copies[node]; };
+  const auto may_own_it = [&](NodeIndex node) { return layout_.nodes[node].takes_part && queue.replicas[node]; };
   return best_node(layout_, may_own_it,
                    [&](NodeIndex node) { return std::pair(partitions_on(queue, node), every_owner_[node]); });
 }
@@ -182,14 +185,15 @@ void Planner::improve(LayoutQueue& queue, Pass pass) {
   };
   const std::vector<LayoutNode>& nodes = layout_.nodes;
   // Messages are not copied for the sake of the owners, nor while the queue has one failure already.
-  const bool may_copy = !layout_.keeps_copies && !queue.has_fixed_nodes && pass.aim <= Aim::copies &&
-                        !is_any_node(layout_, [&](NodeIndex node) { return queue.copies[node] && !nodes[node].runs; });
+  const bool may_copy =
+      !layout_.keeps_replicas && !queue.has_fixed_nodes && pass.aim <= Aim::replicas &&
+      !is_any_node(layout_, [&](NodeIndex node) { return queue.replicas[node] && !nodes[node].runs; });
   for (NodeIndex to = 0; to < nodes.size(); ++to) {
-    if (queue.copies[to]) {
+    if (queue.replicas[to]) {
       if (to != queue.owner && nodes[to].takes_owners && nodes[queue.owner].takes_part) consider({to, kNoNode, true});
-    } else if (may_copy && may_get_copy(queue, to)) {
+    } else if (may_copy && may_get_replica(queue, to)) {
       for (NodeIndex from = 0; from < nodes.size(); ++from)
-        if (queue.copies[from] && nodes[from].takes_part) consider({to, from, from == queue.owner});
+        if (queue.replicas[from] && nodes[from].takes_part) consider({to, from, from == queue.owner});
     }
   }
   if (best) carry_out(queue, *best, pass.aim);
@@ -201,9 +205,9 @@ Planner::Gains Planner::gains_of(const LayoutQueue& queue, Candidate candidate) 
   const auto kind = static_cast<std::size_t>(queue.kind);
   Gains gains = {};
   if (from != kNoNode) {
-    gains[gain_index(Aim::zones)] = copies_in_zone(queue, from, from) - copies_in_zone(queue, to, from);
-    gains[gain_index(Aim::copies_of_kind)] = copies_of_kind_[kind][from] - copies_of_kind_[kind][to] - 1;
-    gains[gain_index(Aim::copies)] = copies_[from] - copies_[to] - 1;
+    gains[gain_index(Aim::zones)] = replicas_in_zone(queue, from, from) - replicas_in_zone(queue, to, from);
+    gains[gain_index(Aim::replicas_of_kind)] = replicas_of_kind_[kind][from] - replicas_of_kind_[kind][to] - 1;
+    gains[gain_index(Aim::replicas)] = replicas_[from] - replicas_[to] - 1;
   }
   if (takes_over) {
     const NodeIndex owner = queue.owner;
@@ -217,14 +221,14 @@ Planner::Gains Planner::gains_of(const LayoutQueue& queue, Candidate candidate) 
 
 bool Planner::is_direct(const LayoutQueue& queue, Candidate candidate, Aim aim) const {
   const auto kind = static_cast<std::size_t>(queue.kind);
-  const bool is_about_copies = aim == Aim::copies_of_kind || aim == Aim::copies;
-  const NodeIndex from = is_about_copies ? candidate.from : queue.owner;
+  const bool is_about_replicas = aim == Aim::replicas_of_kind || aim == Aim::replicas;
+  const NodeIndex from = is_about_replicas ? candidate.from : queue.owner;
   if (from == kNoNode || (aim == Aim::partitions && !queue.partition_of)) return false;
-  const Counts& counts = aim == Aim::partitions       ? partitions_.at(queue.partition_of)
-                         : aim == Aim::copies_of_kind ? copies_of_kind_[kind]
-                         : aim == Aim::copies         ? copies_
-                         : aim == Aim::owners_of_kind ? owners_of_kind_[kind]
-                                                      : owners_;
+  const Counts& counts = aim == Aim::partitions         ? partitions_.at(queue.partition_of)
+                         : aim == Aim::replicas_of_kind ? replicas_of_kind_[kind]
+                         : aim == Aim::replicas         ? replicas_
+                         : aim == Aim::owners_of_kind   ? owners_of_kind_[kind]
+                                                        : owners_;
   std::int64_t sum = 0;
   std::int64_t nodes = 0;
   for (NodeIndex node = 0; node < layout_.nodes.size(); ++node) {
@@ -235,11 +239,11 @@ bool Planner::is_direct(const LayoutQueue& queue, Candidate candidate, Aim aim) 
   return counts[from] * nodes > sum && counts[candidate.to] * nodes < sum;
 }
 
-std::int32_t Planner::copies_in_zone(const LayoutQueue& queue, NodeIndex node, NodeIndex except) const {
-  std::int32_t copies = 0;
+std::int32_t Planner::replicas_in_zone(const LayoutQueue& queue, NodeIndex node, NodeIndex except) const {
+  std::int32_t replicas = 0;
   for (NodeIndex other = 0; other < layout_.nodes.size(); ++other)
-    copies += other != except && queue.copies[other] && layout_.nodes[other].zone == layout_.nodes[node].zone;
-  return copies;
+    replicas += other != except && queue.replicas[other] && layout_.nodes[other].zone == layout_.nodes[node].zone;
+  return replicas;
 }
 
 std::int32_t Planner::partitions_on(const LayoutQueue& queue, NodeIndex node) const {

@@ -24,15 +24,15 @@ namespace warren::cluster {
 
 // The planner's goals, in descending order of priority.
 enum class Aim : std::uint8_t {
-  decommission,    // a node that is being decommissioned holds no replicas
-  lost_member,     // no queue member is on a node that has been down for a long time
-  missing_member,  // a queue has its wanted number of members
-  zones,           // the replicas of a queue are in different zones
-  partitions,      // nodes own equally many partitions of each queue
-  copies_of_kind,  // nodes hold equally many replicas of each QueueKind
-  copies,          // nodes hold equally many replicas in total
-  owners_of_kind,  // nodes own equally many queues of each QueueKind
-  owners,          // nodes own equally many queues in total
+  decommission,      // a node that is being decommissioned holds no replicas
+  lost_member,       // no queue member is on a node that has been down for a long time
+  missing_member,    // a queue has its wanted number of members
+  zones,             // the replicas of a queue are in different zones
+  partitions,        // nodes own equally many partitions of each queue
+  replicas_of_kind,  // nodes hold equally many replicas of each QueueKind
+  replicas,          // nodes hold equally many replicas in total
+  owners_of_kind,    // nodes own equally many queues of each QueueKind
+  owners,            // nodes own equally many queues in total
 };
 
 // A few words for operators: why a queue moves.
@@ -42,7 +42,7 @@ struct PlannedMove {
   QueueId queue;
   std::uint64_t mirrors_version = 0;  // the queue's version when the layout was read, to detect a stale plan
   broker::QueueMove move;
-  bool adds_copy = false;  // `move.to` holds no replica yet, and must catch up first
+  bool adds_replica = false;  // `move.to` holds no replica yet, and must catch up first
   Aim aim = Aim::decommission;
   std::uint64_t bytes = 0;  // estimated size of one replica of the queue
 };
@@ -86,7 +86,7 @@ class Planner {
 
   void count(const LayoutQueue& queue, std::int32_t amount);
   // Whether the node may receive a new replica of the queue. All aims use this one check.
-  bool may_get_copy(const LayoutQueue& queue, NodeIndex node);
+  bool may_get_replica(const LayoutQueue& queue, NodeIndex node);
   void carry_out(LayoutQueue& queue, Candidate candidate, Aim aim);
 
   // ---- repairs: decommission, lost members and missing members ----
@@ -104,7 +104,7 @@ class Planner {
   bool is_direct(const LayoutQueue& queue, Candidate candidate, Aim aim) const;
 
   // The number of the queue's replicas in the zone of `node`, not counting the replica on `except`.
-  std::int32_t copies_in_zone(const LayoutQueue& queue, NodeIndex node, NodeIndex except) const;
+  std::int32_t replicas_in_zone(const LayoutQueue& queue, NodeIndex node, NodeIndex except) const;
   // How many partitions of the partitioned queue that `queue` belongs to are owned by `node`.
   std::int32_t partitions_on(const LayoutQueue& queue, NodeIndex node) const;
 
@@ -116,12 +116,12 @@ class Planner {
   std::size_t visited_ = 0;  // queues visited in the current pass
 
   // Replicas, owned queues and owned partitions per node, counting all queues.
-  Counts every_copy_ = {};
+  Counts every_replica_ = {};
   Counts every_owner_ = {};
   std::map<QueueId, Counts> partitions_;
   // Replicas and owned queues per node, counting only queues with LayoutQueue::is_selected.
-  std::array<Counts, kQueueKinds> copies_of_kind_ = {};
-  Counts copies_ = {};
+  std::array<Counts, kQueueKinds> replicas_of_kind_ = {};
+  Counts replicas_ = {};
   std::array<Counts, kQueueKinds> owners_of_kind_ = {};
   Counts owners_ = {};
 };

@@ -14,8 +14,8 @@ namespace {
 
 // The copies that arrive at one node are limited in bytes. The rate of a catch-up is limited per queue, so from some
 // size on a larger copy causes no more load on the network and the disk, and does not count for more.
-constexpr std::uint64_t kLargeCopyBytes = 4 << 20;
-constexpr std::uint64_t kArrivingBytesMax = 4 * kLargeCopyBytes;
+constexpr std::uint64_t kLargeReplicaBytes = 4 << 20;
+constexpr std::uint64_t kArrivingBytesMax = 4 * kLargeReplicaBytes;
 // Each move in progress pauses its queue briefly, and they must fit into one command that cancels them.
 constexpr std::size_t kMovesMax = 64;
 // One step looks at this many waiting moves for those that can begin.
@@ -51,7 +51,7 @@ std::string move_log_line(const ClusterView& view, const broker::QueueDefinition
   std::string subject = broker::describe_queue(queue.name, view.catalog.vhost(queue.vhost)->name);
   if (queue.is_partition()) subject = fmt::format("partition {} of {}", queue.partitioning->number, subject);
   std::string change;
-  if (planned.adds_copy) change += fmt::format(", gets a replica on node {}", view.name_of(move.to));
+  if (planned.adds_replica) change += fmt::format(", gets a replica on node {}", view.name_of(move.to));
   if (move.takes_over) change += fmt::format(", will be owned by node {}", view.name_of(move.to));
   if (move.from) change += fmt::format(", leaves node {}", view.name_of(move.from));
   return fmt::format("placement: {} ({}){}", subject, describe(planned.aim), change.substr(1));
@@ -59,7 +59,7 @@ std::string move_log_line(const ClusterView& view, const broker::QueueDefinition
 
 }  // namespace
 
-void MoveScheduler::step(const PlaceCopies& input, const ClusterView& view, Instant now, StepEffects& effects) {
+void MoveScheduler::step(const PlaceReplicas& input, const ClusterView& view, Instant now, StepEffects& effects) {
   const broker::RebalanceDefinition& rebalance = view.catalog.rebalance();
   const Revision running_rebalance = rebalance.is_running() ? rebalance.begun_at : Revision();
   const bool have_nodes_changed = watch_.observe(view, input.own_status, now);
@@ -200,20 +200,21 @@ void MoveScheduler::begin_moves(const ClusterView& view, StepEffects& effects) {
   std::map<NodeId, std::uint64_t> arriving_bytes;
   for (const auto& [id, move] : moving_)
     if (const broker::QueueDefinition* queue = view.catalog.queue(id))
-      arriving_bytes[receiving_node(*queue)] += move.copy_to ? std::min(move.bytes, kLargeCopyBytes) : kLargeCopyBytes;
+      arriving_bytes[receiving_node(*queue)] +=
+          move.copy_to ? std::min(move.bytes, kLargeReplicaBytes) : kLargeReplicaBytes;
   // Returns whether the move needs no further attempt. The next round finds another one for a queue that has changed.
   const auto try_to_begin = [&](const PlannedMove& planned) {
     const broker::QueueDefinition* queue = view.catalog.queue(planned.queue);
     if (queue == nullptr || queue->mirrors_version != planned.mirrors_version) return true;
-    const std::uint64_t bytes = std::min(planned.bytes, kLargeCopyBytes);
+    const std::uint64_t bytes = std::min(planned.bytes, kLargeReplicaBytes);
     if (moving_.size() >= kMovesMax ||
-        (planned.adds_copy && arriving_bytes[planned.move.to] + bytes > kArrivingBytesMax))
+        (planned.adds_replica && arriving_bytes[planned.move.to] + bytes > kArrivingBytesMax))
       return false;
     if (broker::check_move(view.catalog, *queue, planned.move)) return true;
-    if (planned.adds_copy) arriving_bytes[planned.move.to] += bytes;
+    if (planned.adds_replica) arriving_bytes[planned.move.to] += bytes;
     effects.output.log_lines.push_back({move_log_line(view, *queue, planned), LogLevel::info, LogCategory::mirroring});
     last_proposal_ = effects.propose({broker::MoveQueue{planned.queue, planned.move, planned.mirrors_version}});
-    moving_[planned.queue] = {last_proposal_, planned.adds_copy ? planned.move.to : NodeId(), planned.bytes};
+    moving_[planned.queue] = {last_proposal_, planned.adds_replica ? planned.move.to : NodeId(), planned.bytes};
     return true;
   };
   const auto end = waiting_.begin() + static_cast<std::ptrdiff_t>(std::min(waiting_.size(), kWaitingLookedAtMax));

@@ -22,7 +22,7 @@
 namespace warren::cluster {
 
 // A periodic input that lets MoveScheduler plan and begin moves of queue replicas.
-struct PlaceCopies {
+struct PlaceReplicas {
   const NodeStatus& own_status;
 };
 
@@ -30,7 +30,7 @@ class MoveScheduler {
  public:
   explicit MoveScheduler(const PlacementSettings& settings) : settings_(settings), watch_(settings) {}
 
-  void step(const PlaceCopies& input, const ClusterView& view, Instant now, StepEffects& effects);
+  void step(const PlaceReplicas& input, const ClusterView& view, Instant now, StepEffects& effects);
   // Schedules a planning round, because a changed policy may require more members for some queues.
   void on_policies_changed(Instant now) { plan_by(now + settings_.trigger_interval_ms); }
 

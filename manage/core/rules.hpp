@@ -61,8 +61,8 @@ void find_partition_problems(const ExaminedQueue& examined, ProblemList& problem
 void find_dead_letter_problems(const ExaminedQueue& examined, ProblemList& problems);
 void find_delayed_problems(const ExaminedQueue& examined, ProblemList& problems);
 // On each node with a copy of the queue. `is_candidate`: the node is its owner, and has not won the election yet.
-void find_copy_problems(const broker::Catalog& catalog, const broker::QueueDefinition& queue, std::string_view node,
-                        bool is_damaged, bool is_candidate, ProblemList& problems);
+void find_replica_problems(const broker::Catalog& catalog, const broker::QueueDefinition& queue, std::string_view node,
+                           bool is_damaged, bool is_candidate, ProblemList& problems);
 // These two run on each shard.
 void find_removal_problems(const broker::RemovalRecorder& removals, const broker::Catalog& catalog,
                            std::string_view node, ProblemList& problems);

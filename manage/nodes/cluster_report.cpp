@@ -40,7 +40,7 @@ void count_queue(const broker::Catalog& catalog, const broker::QueueDefinition& 
   for (const NodeId node : queue.in_sync) ++all[node].mirrors_in_sync;
   if (queue.retained->has_protected())
     catalog.for_each_node([&](const broker::NodeDefinition& node) {
-      all[node.id].last_copies += broker::may_have_lost_messages(queue, node.id);
+      all[node.id].last_replicas += broker::may_have_lost_messages(queue, node.id);
     });
   all[queue.owner].incomplete_elsewhere += !cluster::is_complete_without(catalog, queue, queue.owner);
   if (queue.has_members()) return count_members(catalog, queue, all);

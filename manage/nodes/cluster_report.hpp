@@ -26,7 +26,7 @@ struct NodeQueues {
   std::size_t members = 0;         // mirrors of queues with members, which keep their seats while the node is down
   std::size_t only_mirrors = 0;    // no other mirror of their queues is in sync
   std::size_t needed_members = 0;  // mirrors without which their queues have no majority
-  std::size_t last_copies = 0;     // unmerged copies that may have messages which damage has taken from their queues
+  std::size_t last_replicas = 0;   // unmerged copies that may have messages which damage has taken from their queues
 
   // The first few of the queues that make the node unsafe to stop, as queue_phrase() names them.
   std::vector<std::string> at_risk;

@@ -237,9 +237,9 @@ class ClusterRules {
     const std::size_t lost = held.incomplete_elsewhere;
     std::string loss;
     if (lost != 0) loss = fmt::format("the messages of its queues ({}) that no other replica has", lost);
-    if (held.last_copies != 0)
+    if (held.last_replicas != 0)
       loss += fmt::format("{}the messages that damaged queues ({}) could recover from it", loss.empty() ? "" : ", and ",
-                          held.last_copies);
+                          held.last_replicas);
     problem.remedies.push_back({"If it will never return, remove it. Keep its data directory for restore_queue.",
                                 {cluster::loss_by_removal(catalog_, definition(member).id)
                                      ? ctl_command({"forget_cluster_node", "--accept-loss"}, {member.name})

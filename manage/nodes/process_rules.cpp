@@ -27,7 +27,7 @@ constexpr FaultRule kFaultRules[] = {
      "repaired from other nodes; republish any messages missing "
      "from this node's other queues. This finding clears after a day.",
      nullptr},
-    {LastingFault::copies_lost, "copies_lost", Severity::warning,
+    {LastingFault::replicas_lost, "copies_lost", Severity::warning,
      "Republish the messages, or restore them from a backup. This finding clears after a day.", nullptr},
     {LastingFault::data_folder_temporary, "data_folder_temporary", Severity::warning,
      "Take a backup with --node-only before the node stops, and restore it to a data directory outside /tmp and "
@@ -164,7 +164,7 @@ void examine_definition_bytes(const ProcessStatus& process, std::uint64_t limit,
 void examine_suspended(const ProcessStatus& process, QueueId id, const broker::Catalog& catalog,
                        ProblemList& problems) {
   const broker::QueueDefinition* queue = catalog.queue(id);
-  if (queue == nullptr || !queue->has_copy_on(catalog.find_node(process.node)->id))
+  if (queue == nullptr || !queue->has_replica_on(catalog.find_node(process.node)->id))
     return NodeProblems(process.node, problems).add("suspension_unused", Severity::notice, [&] {
       return Problem{
           fmt::format("Node {} was started with --suspend-queue {}, but has no such queue.", process.node, id.value),

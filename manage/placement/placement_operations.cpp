@@ -52,7 +52,7 @@ RequestStep start_rebalance(broker::RebalanceScope scope, bool is_dry_run) {
 RequestStep rebalance(const JsonMap& arguments, const AdminContext&) {
   broker::RebalanceScope scope{.vhost_pattern = text_in(arguments, "vhost_pattern"),
                                .queue_pattern = text_in(arguments, "queue_pattern"),
-                               .keeps_copies = flag_of(arguments, "owners_only")};
+                               .keeps_replicas = flag_of(arguments, "owners_only")};
   const std::string_view type = text_of(arguments, "type");
   for (const auto known : {broker::QueueType::classic, broker::QueueType::quorum, broker::QueueType::stream})
     if (type == broker::queue_type_name(known)) scope.type = known;
@@ -66,7 +66,7 @@ RequestStep rebalance(const JsonMap& arguments, const AdminContext&) {
 // Tools run it after the upgrade of each node, and must not fail because a rebalance is running already.
 RequestStep post_upgrade(const JsonMap& arguments, const AdminContext& context) {
   const broker::RebalanceDefinition& present = context.catalog.rebalance();
-  return start_rebalance(present.is_running() ? present.scope : broker::RebalanceScope{.keeps_copies = true},
+  return start_rebalance(present.is_running() ? present.scope : broker::RebalanceScope{.keeps_replicas = true},
                          flag_of(arguments, "dry_run"));
 }
 

@@ -32,7 +32,7 @@ std::string_view placement_state(const broker::NodeDefinition& node, const clust
   if (!seen.runs) return "down";
   if (node.draining) return "maintenance";
   if (!seen.takes_part) return health_of(&node);
-  return seen.takes_copies ? "running" : "alarm";
+  return seen.takes_replicas ? "running" : "alarm";
 }
 
 std::string_view move_state(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
@@ -82,7 +82,7 @@ std::vector<Share> shares_with_sources(const PlanPreview& preview, const broker:
     const broker::QueueDefinition* queue = catalog.queue(id);
     for (std::size_t index = 0; queue != nullptr && index < shares.size(); ++index) {
       const NodeId node = preview.nodes[index].id;
-      if (node == queue->move.from || contains(queue->group->leaving, node)) ++shares[index].copies;
+      if (node == queue->move.from || contains(queue->group->leaving, node)) ++shares[index].replicas;
       if (!queue->move.to || !(queue->move.takes_over || queue->move.from == queue->owner)) continue;
       if (node == queue->owner) ++shares[index].owned;
       if (node == queue->move.to && shares[index].owned != 0) --shares[index].owned;
@@ -139,7 +139,7 @@ JsonList share_rows(const broker::Catalog& catalog, const PlanPreview& preview, 
     rows.emplace_back(JsonMap{{"node", node->name},
                               {"zone", node->zone},
                               {"state", placement_state(*node, preview.nodes[index])},
-                              {"copies", share.copies},
+                              {"copies", share.replicas},
                               {"owned", share.owned},
                               {"quorum_queues", share.quorum_queues},
                               {"mirrored_queues", share.mirrored_queues},
@@ -158,9 +158,9 @@ JsonList planned_rows(const broker::Catalog& catalog, const PlanPreview& preview
     rows.emplace_back(JsonMap{{"vhost", vhost_name(catalog, queue->vhost)},
                               {"name", listed_name(*queue)},
                               {"from", name_unless_none(catalog, move.from)},
-                              {"to", name_unless_none(catalog, planned.adds_copy ? move.to : NodeId())},
+                              {"to", name_unless_none(catalog, planned.adds_replica ? move.to : NodeId())},
                               {"new_owner", name_unless_none(catalog, move.takes_over ? move.to : NodeId())},
-                              {"bytes", planned.adds_copy ? use.bytes_of(planned.queue) : 0},
+                              {"bytes", planned.adds_replica ? use.bytes_of(planned.queue) : 0},
                               {"reason", cluster::describe(planned.aim)}});
   }
   return rows;

@@ -21,17 +21,17 @@ Remedy rebalance_all() {
 }
 
 void examine_shares(const PlanPreview& preview, const broker::Catalog& catalog, ProblemList& problems) {
-  const auto is_for_shares = [](const cluster::PlannedMove& one) { return one.aim >= cluster::Aim::copies_of_kind; };
+  const auto is_for_shares = [](const cluster::PlannedMove& one) { return one.aim >= cluster::Aim::replicas_of_kind; };
   if (std::ranges::count_if(preview.moves, is_for_shares) < kUnevenMovesMin) return;
   std::vector<std::size_t> nodes;
   for (std::size_t index = 0; index < preview.nodes.size(); ++index)
     if (preview.nodes[index].takes_part) nodes.push_back(index);
   const auto load_of = [&](std::size_t node) {
-    return preview.shares_before[node].copies + preview.shares_before[node].owned;
+    return preview.shares_before[node].replicas + preview.shares_before[node].owned;
   };
   const auto describe = [&](std::size_t node) {
     return fmt::format("{} hosts {} and owns {}", node_name(catalog, preview.nodes[node].id),
-                       counted(preview.shares_before[node].copies, "replica"),
+                       counted(preview.shares_before[node].replicas, "replica"),
                        counted(preview.shares_before[node].owned, "queue"));
   };
   const auto extremes = std::ranges::minmax(nodes, {}, load_of);

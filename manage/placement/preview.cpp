@@ -29,7 +29,7 @@ constexpr std::size_t kSizeRowsPerStep = 2000;
 std::vector<Share> shares_of(const Layout& layout) {
   std::vector<Share> shares(layout.nodes.size());
   for (const LayoutQueue& queue : layout.queues) {
-    for (NodeIndex node = 0; node < shares.size(); ++node) shares[node].copies += queue.copies[node];
+    for (NodeIndex node = 0; node < shares.size(); ++node) shares[node].replicas += queue.replicas[node];
     Share& owner = shares[queue.owner];
     ++owner.owned;
     owner.quorum_queues += queue.type == broker::QueueType::quorum;
@@ -40,7 +40,7 @@ std::vector<Share> shares_of(const Layout& layout) {
 }
 
 bool is_stuck_on(const Layout& layout, const LayoutQueue& queue, NodeIndex node) {
-  if (!layout.nodes[node].is_decommissioning || !queue.copies[node]) return false;
+  if (!layout.nodes[node].is_decommissioning || !queue.replicas[node]) return false;
   if (queue.kind == cluster::QueueKind::with_members) return true;
   return queue.owner == node && (!queue.is_temporary || layout.nodes[node].runs);
 }
@@ -126,9 +126,9 @@ cluster::LayoutRequest layout_request(const AdminContext& context) {
   for (const MemberStatus& member : status.members) {
     const broker::NodeDefinition* node = context.catalog.find_node(member.name);
     const auto blocks = [](const std::string& alarm) { return alarm == "memory" || alarm == "disk"; };
-    if (node != nullptr && std::ranges::any_of(member.alarms, blocks)) request.without_new_copies.push_back(node->id);
+    if (node != nullptr && std::ranges::any_of(member.alarms, blocks)) request.without_new_replicas.push_back(node->id);
   }
-  request.without_new_owners = request.without_new_copies;
+  request.without_new_owners = request.without_new_replicas;
   return request;
 }
 
@@ -157,7 +157,7 @@ std::uint64_t DiskUse::bytes_of(QueueId queue) const {
 std::optional<AdminError> DiskUse::check_room(const broker::Catalog& catalog, const PlanPreview& preview) const {
   std::map<NodeId, std::uint64_t> arriving;
   for (const cluster::PlannedMove& planned : preview.moves)
-    if (planned.adds_copy) arriving[planned.move.to] += bytes_of(planned.queue);
+    if (planned.adds_replica) arriving[planned.move.to] += bytes_of(planned.queue);
   for (const auto& [node, room] : room_bytes)
     if (arriving[node] > room)
       return AdminError{

@@ -16,7 +16,7 @@ namespace warren::manage {
 
 // The queues and partitions of one node, without exclusive ones.
 struct Share {
-  std::size_t copies = 0;  // with those that it owns
+  std::size_t replicas = 0;  // with those that it owns
   std::size_t owned = 0;
   // Parts of `owned`.
   std::size_t quorum_queues = 0;

@@ -53,9 +53,9 @@ const char* maintenance(const MemberStatus& member) {
 JsonValue number_or_null(std::uint32_t number) { return number == 0 ? JsonValue() : JsonValue(number); }
 
 JsonValue value_of(const DamageCounts& counts) {
-  return JsonMap{{"damaged_copies", counts.damaged_copies}, {"repaired_copies", counts.repaired_copies},
-                 {"damaged_chunks", counts.damaged_chunks}, {"repaired_chunks", counts.repaired_chunks},
-                 {"scrub_passes", counts.scrub_passes},     {"scrubbed_chunks", counts.scrubbed_chunks}};
+  return JsonMap{{"damaged_copies", counts.damaged_replicas}, {"repaired_copies", counts.repaired_replicas},
+                 {"damaged_chunks", counts.damaged_chunks},   {"repaired_chunks", counts.repaired_chunks},
+                 {"scrub_passes", counts.scrub_passes},       {"scrubbed_chunks", counts.scrubbed_chunks}};
 }
 
 // The members of the cluster, sorted into the lists of rabbitmqctl's cluster_status.
@@ -129,8 +129,8 @@ std::string feature_level_text(const JsonMap& cells) {
 }
 
 DamageCounts& DamageCounts::operator+=(const DamageCounts& more) {
-  damaged_copies += more.damaged_copies;
-  repaired_copies += more.repaired_copies;
+  damaged_replicas += more.damaged_replicas;
+  repaired_replicas += more.repaired_replicas;
   damaged_chunks += more.damaged_chunks;
   repaired_chunks += more.repaired_chunks;
   scrub_passes += more.scrub_passes;

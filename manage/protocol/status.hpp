@@ -152,8 +152,8 @@ struct ProcessFindings {
 
 // Damage to the stored messages of a shard or a node. All but the first count since the start of the process.
 struct DamageCounts {
-  std::uint64_t damaged_copies = 0;  // copies of replicated queues that are known to lack messages now
-  std::uint64_t repaired_copies = 0;
+  std::uint64_t damaged_replicas = 0;  // copies of replicated queues that are known to lack messages now
+  std::uint64_t repaired_replicas = 0;
   std::uint64_t damaged_chunks = 0;  // one that cannot be repaired counts again at a later read
   std::uint64_t repaired_chunks = 0;
   std::uint64_t scrub_passes = 0;  // complete ones; each shard makes its own

@@ -178,32 +178,32 @@ std::optional<TextList> retained_nodes(const QueueListing& listing) {
 }
 
 // A mirror leaves its queue when its node goes down, so only the policy knows how many there should be.
-std::size_t copies_by_policy(const QueueListing& listing) {
+std::size_t replicas_by_policy(const QueueListing& listing) {
   using Mode = broker::MirrorSpec::Mode;
   const broker::MirrorSpec spec =
       broker::mirror_spec(listing.catalog, listing.catalog.policy_of(listing.definition.ref.id).get());
   std::size_t nodes = 0;
   listing.catalog.for_each_node([&](const broker::NodeDefinition& node) {
-    const bool keeps_copies = node.kind != broker::NodeKind::witness && !node.decommissioning;
-    nodes += keeps_copies && (spec.mode != Mode::nodes || contains(spec.nodes, node.id));
+    const bool keeps_replicas = node.kind != broker::NodeKind::witness && !node.decommissioning;
+    nodes += keeps_replicas && (spec.mode != Mode::nodes || contains(spec.nodes, node.id));
   });
   return std::max<std::size_t>(spec.mode == Mode::exactly ? std::min(spec.count, nodes) : nodes, 1);
 }
 
 // Null if the queue is not replicated.
-std::optional<std::uint64_t> copies_wanted(const QueueListing& listing) {
+std::optional<std::uint64_t> replicas_wanted(const QueueListing& listing) {
   const broker::QueueDefinition& queue = listing.definition;
   if (queue.has_members()) return planned_members(queue) + queue.group->vacant_seats;
   if (!is_mirrored_classic(listing)) return {};
-  return copies_by_policy(listing);
+  return replicas_by_policy(listing);
 }
 
 // Wanted copies that do not exist, are not in sync, or are on a node that is down. Null if the queue is not replicated,
 // unless its only copy is missing.
-std::optional<std::int64_t> copies_missing(const QueueListing& listing) {
+std::optional<std::int64_t> replicas_missing(const QueueListing& listing) {
   const broker::QueueDefinition& queue = listing.definition;
   const auto is_online = [&](NodeId node) { return listing.catalog.node_reachable(node); };
-  const std::optional<std::uint64_t> wanted = copies_wanted(listing);
+  const std::optional<std::uint64_t> wanted = replicas_wanted(listing);
   if (!wanted) return is_online(queue.owner) ? std::nullopt : std::optional<std::int64_t>(1);
   const std::int64_t present = std::ranges::count_if(queue.in_sync, is_online) + (is_online(queue.owner) ? 1 : 0);
   return std::max<std::int64_t>(static_cast<std::int64_t>(*wanted) - present, 0);
@@ -488,11 +488,11 @@ constexpr QueueColumn kQueueColumns[] = {
     {.spec = unless_null("synchronised_slave_nodes"), .value = in_sync_nodes, .source = CellSource::catalog},
     {.spec = unless_null("retained_nodes"), .value = retained_nodes, .source = CellSource::catalog},
     {.spec = unless_null("copies_wanted"),
-     .value = copies_wanted,
+     .value = replicas_wanted,
      .source = CellSource::catalog,
      .merge = PartitionMerge::maximum},
     {.spec = unless_null("copies_missing"),
-     .value = copies_missing,
+     .value = replicas_missing,
      .source = CellSource::catalog,
      .merge = PartitionMerge::maximum},
     {.spec = "vhost",

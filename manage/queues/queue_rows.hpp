@@ -19,7 +19,7 @@
 namespace warren::manage {
 
 // The last of the owner's batches of this epoch that a node has received, and that it has written.
-struct CopyProgress {
+struct ReplicaProgress {
   NodeId node;
   std::uint64_t received = 0;
   std::uint64_t durable = 0;
@@ -46,7 +46,7 @@ struct QueueListing {
   const broker::Queue* queue = nullptr;     // null: not on this shard
   broker::MessageBreakdown breakdown = {};  // if needs_breakdown()
   LastUse use = {};
-  std::vector<CopyProgress> copies = {};                   // for the column kMemberProgress; the owner comes first
+  std::vector<ReplicaProgress> replicas = {};              // for the column kMemberProgress; the owner comes first
   broker::QueuePhase phase = broker::QueuePhase::serving;  // only with stats
   Backlog backlog = {};                                    // likewise
   std::vector<CatchUpProgress> catch_ups = {};             // for the column kCatchUps

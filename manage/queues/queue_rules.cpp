@@ -316,8 +316,8 @@ ProblemObject object_of(const broker::Catalog& catalog, const broker::QueueDefin
 namespace {
 
 // The owner merges a copy by itself as soon as it can reach its node.
-void find_unmerged_copies(const ExaminedQueue& examined, ProblemList& problems) {
-  const broker::RetainedCopies& retained = *examined.definition.retained;
+void find_unmerged_replicas(const ExaminedQueue& examined, ProblemList& problems) {
+  const broker::RetainedReplicas& retained = *examined.definition.retained;
   for (const NodeId node : retained.protected_nodes()) {
     if (examined.catalog.node_reachable(node)) continue;
     const bool was_damaged = broker::may_have_lost_messages(examined.definition, node);
@@ -336,7 +336,7 @@ void find_unmerged_copies(const ExaminedQueue& examined, ProblemList& problems) 
 }  // namespace
 
 void find_queue_problems(const ExaminedQueue& examined, ProblemList& problems) {
-  find_unmerged_copies(examined, problems);
+  find_unmerged_replicas(examined, problems);
   find_dead_letter_problems(examined, problems);
   if (examined.definition.is_delayed()) return find_delayed_problems(examined, problems);
   QueueRules rules(examined, problems);

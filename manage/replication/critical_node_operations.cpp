@@ -106,7 +106,7 @@ bool is_repairing(const broker::Catalog& catalog, const broker::QueueDefinition&
     return is_behind && queue.in_sync.empty() && broker::syncs_automatically(catalog.policy_of(queue.ref.id).get());
   const std::size_t serving = serving_members(catalog, queue);
   if (serving > broker::majority_of(queue)) return false;
-  return is_behind || (settings.restores_members && !queue.has_copy_on(node.id) && broker::takes_new_queues(node) &&
+  return is_behind || (settings.restores_members && !queue.has_replica_on(node.id) && broker::takes_new_queues(node) &&
                        planned_members(queue) < cluster::target_members(catalog, queue, settings.target_group_size));
 }
 

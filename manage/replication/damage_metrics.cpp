@@ -16,9 +16,9 @@ std::span<const Metric> damage_metrics() {
   using enum MetricLabels;
   static constexpr Metric kRows[] = {
       {"", "damaged_copies", gauge, "Queue replicas on this node that are known to be missing messages", none,
-       damage_count<&DamageCounts::damaged_copies>},
+       damage_count<&DamageCounts::damaged_replicas>},
       {"", "repaired_copies_total", counter, "Damaged replicas that have caught up with their owners", none,
-       damage_count<&DamageCounts::repaired_copies>},
+       damage_count<&DamageCounts::repaired_replicas>},
       {"", "damaged_chunks_total", counter, "Reads that found a damaged chunk", none,
        damage_count<&DamageCounts::damaged_chunks>},
       {"", "repaired_chunks_total", counter, "Damaged chunks that were repaired from another replica", none,

@@ -19,17 +19,17 @@ void find_damage_problems(const ProcessStatus& process, ProblemList& all) {
                      {{"Start the nodes that hold the other replicas, and check the disk. The log lists the affected "
                        "queues. This finding clears when the node restarts."}}};
     });
-  if (counts.repaired_chunks != 0 || counts.repaired_copies != 0)
+  if (counts.repaired_chunks != 0 || counts.repaired_replicas != 0)
     problems.add("damage_repaired", Severity::notice, [&] {
       return Problem{fmt::format("Node {} has repaired {} message chunks and {} queue replicas from other nodes.",
-                                 process.node, counts.repaired_chunks, counts.repaired_copies),
+                                 process.node, counts.repaired_chunks, counts.repaired_replicas),
                      {{"Check the disk, unless this node has lost a split brain, which also causes such repairs. This "
                        "finding clears when the node restarts."}}};
     });
 }
 
-void find_copy_problems(const broker::Catalog& catalog, const broker::QueueDefinition& queue, std::string_view node,
-                        bool is_damaged, bool is_candidate, ProblemList& problems) {
+void find_replica_problems(const broker::Catalog& catalog, const broker::QueueDefinition& queue, std::string_view node,
+                           bool is_damaged, bool is_candidate, ProblemList& problems) {
   if (is_damaged)
     NodeProblems(node, problems).add("copy_damaged", Severity::warning, [&] {
       Problem problem{

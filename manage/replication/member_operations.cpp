@@ -96,8 +96,8 @@ RequestStep set_member_of_all(const JsonMap& arguments, const AdminContext& cont
                    matches = QueuePatterns(arguments)](CatalogScan&, const QueueDefinition& queue,
                                                        const AdminContext& now) {
     if (!queue.has_members() || queue.type == QueueType::stream) return;
-    const bool has_copy = queue.owner == node || queue.mirrored_by(node);
-    if (kIsMember ? has_copy && !contains(queue.group->leaving, node) : !has_copy) return;
+    const bool has_replica = queue.owner == node || queue.mirrored_by(node);
+    if (kIsMember ? has_replica && !contains(queue.group->leaving, node) : !has_replica) return;
     if (is_only_even && planned_members(queue) % 2 != 0) return;
     if (matches(now.catalog, queue)) selected->push_back(queue.ref.id);
   };

@@ -39,16 +39,16 @@ std::int64_t last_before(broker::Offset end) { return static_cast<std::int64_t>(
 
 JsonValue member_progress(const QueueListing& listing) {
   if (listing.stats == nullptr) return {};
-  JsonMap copies;
+  JsonMap replicas;
   std::vector<std::uint64_t> durable;  // of the members
-  for (const CopyProgress& copy : listing.copies) {
-    copies[node_name(listing.catalog, copy.node)] = {{"received", copy.received}, {"durable", copy.durable}};
-    if (is_member(listing.definition, copy.node)) durable.push_back(copy.durable);
+  for (const ReplicaProgress& replica : listing.replicas) {
+    replicas[node_name(listing.catalog, replica.node)] = {{"received", replica.received}, {"durable", replica.durable}};
+    if (is_member(listing.definition, replica.node)) durable.push_back(replica.durable);
   }
   std::ranges::sort(durable);
   const std::size_t majority = broker::majority_of(listing.definition);
   const std::uint64_t committed = durable.size() < majority ? 0 : durable[durable.size() - majority];
-  JsonMap progress{{"copies", std::move(copies)}, {"committed", committed}, {"readers", listing.stats->consumers}};
+  JsonMap progress{{"copies", std::move(replicas)}, {"committed", committed}, {"readers", listing.stats->consumers}};
   if (const broker::StreamLog* log = stream_log(listing))
     progress.insert({{"offset", last_before(log->end())},
                      {"committed_offset", json_of_cell(committed_offset_cell(listing))},

@@ -14,14 +14,14 @@ namespace warren::manage {
 namespace {
 
 // The nodes with a copy that cannot confirm a message, in the order of their names.
-struct AbsentCopies {
+struct AbsentReplicas {
   std::vector<std::string_view> down;
   std::vector<std::string_view> behind;  // online, and not in sync
 };
 
-AbsentCopies absent_copies(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
-  AbsentCopies absent;
-  for (const NodeId node : nodes_with_copy(queue))
+AbsentReplicas absent_replicas(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
+  AbsentReplicas absent;
+  for (const NodeId node : nodes_with_replica(queue))
     if (!catalog.node_reachable(node))
       absent.down.push_back(node_name(catalog, node));
     else if (node != queue.owner && !contains(queue.in_sync, node))
@@ -79,7 +79,7 @@ class MemberRules {
                          {add_command(spare_node()->name)}}}};
       });
     if (!queue_.group->leaving.empty() || (size > 1 && size % 2 != 0)) return;
-    if (!absent_copies(catalog_, queue_).down.empty()) return;
+    if (!absent_replicas(catalog_, queue_).down.empty()) return;
     const broker::NodeDefinition* spare = spare_node();
     if (size == 1 && (spare == nullptr || catalog_.node_count() < broker::kDefaultGroupSize)) return;
     add(size <= 2 ? "no_failure_tolerated" : "even_members", Severity::notice, [&] {
@@ -104,7 +104,7 @@ class MemberRules {
   const broker::NodeDefinition* spare_node() const {
     const broker::NodeDefinition* spare = nullptr;
     catalog_.for_each_node([&](const broker::NodeDefinition& node) {
-      if (broker::takes_new_queues(node) && !queue_.has_copy_on(node.id)) spare = &node;
+      if (broker::takes_new_queues(node) && !queue_.has_replica_on(node.id)) spare = &node;
     });
     return spare;
   }
@@ -141,7 +141,7 @@ void MemberOutages::examine(const broker::Catalog& catalog, const broker::QueueD
     if (!names.empty()) count(Kind::without_majority, names);
     return;
   }
-  const AbsentCopies absent = absent_copies(catalog, queue);
+  const AbsentReplicas absent = absent_replicas(catalog, queue);
   if (broker::are_members_suspended(catalog))
     count(Kind::suspended, {});
   else if (!absent.down.empty() && !broker::has_majority(catalog, queue))  // otherwise only vacant seats are missing

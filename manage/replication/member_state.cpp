@@ -58,7 +58,7 @@ std::string listed_name(const broker::QueueDefinition& queue) {
   return queue.is_delayed() ? queue.name + " (delayed exchange)" : queue.name;
 }
 
-std::vector<NodeId> nodes_with_copy(const broker::QueueDefinition& queue) {
+std::vector<NodeId> nodes_with_replica(const broker::QueueDefinition& queue) {
   std::vector<NodeId> nodes{queue.owner};
   nodes.insert(nodes.end(), queue.mirrors.begin(), queue.mirrors.end());
   return nodes;

@@ -31,7 +31,7 @@ std::string listed_name(const broker::QueueDefinition& queue);
 // ---- these require QueueDefinition::has_members() ----
 
 // The owner, then all other nodes with a copy, also joining ones.
-std::vector<NodeId> nodes_with_copy(const broker::QueueDefinition& queue);
+std::vector<NodeId> nodes_with_replica(const broker::QueueDefinition& queue);
 // The number of members when all changes in progress are complete.
 inline std::size_t planned_members(const broker::QueueDefinition& queue) {
   return broker::MemberRoles(queue).planned_size();

@@ -29,7 +29,7 @@ AdminResult rows_of_members(const std::vector<QueueId>& queues, MemberRow row_of
       return integer_of(row.cells, kPartitionNumber).value_or(0) == queue->partitioning->number;
     });
     const JsonMap progress = report == reports.end() ? JsonMap() : map_of(report->cells, kMemberProgress);
-    for (const NodeId node : nodes_with_copy(*queue)) {
+    for (const NodeId node : nodes_with_replica(*queue)) {
       JsonMap row = row_of({catalog, *queue, node, progress});
       if (queue->is_partition()) row["partition"] = queue->partitioning->number;
       rows.emplace_back(std::move(row));

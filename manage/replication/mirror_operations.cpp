@@ -154,7 +154,7 @@ std::optional<AdminError> check_transferable(const JsonMap& arguments, const Adm
 // The node has no copy that is in sync, so the queue is copied first. The result is a map, which says that this is only
 // the beginning.
 RequestStep begin_move(const QueueDefinition& queue, const NodeDefinition& to, const broker::Catalog& catalog) {
-  const broker::QueueMove move{to.id, queue.has_copy_on(to.id) ? NodeId() : queue.owner, true};
+  const broker::QueueMove move{to.id, queue.has_replica_on(to.id) ? NodeId() : queue.owner, true};
   const JsonMap result{{"message", fmt::format("{} is moving to node {}", phrase(queue, catalog), to.name)}};
   if (queue.move.to == to.id && queue.move.takes_over) return AdminResult(JsonValue(result));
   if (const broker::CheckError error = broker::check_move(catalog, queue, move))
@@ -191,7 +191,7 @@ RequestStep transfer_queue(const JsonMap& arguments, const AdminContext& context
     if (queue.move.takes_over) return propose(broker::MoveQueue{queue.ref.id, {}}, std::move(text));
     return AdminResult(std::move(text));
   }
-  if (!queue.has_copy_on(node->id) && contains(layout_request(context).without_new_copies, node->id))
+  if (!queue.has_replica_on(node->id) && contains(layout_request(context).without_new_replicas, node->id))
     return AdminResult(failure(fmt::format("node {} has a memory or disk alarm", node->name), "cannot_move"));
   if (!contains(queue.in_sync, node->id) || !node->running || node->decommissioning)
     return begin_move(queue, *node, context.catalog);

@@ -58,8 +58,8 @@ void find_policy_problems(const broker::Catalog& catalog, const std::string& vho
                    {{advice, {set_policy_command(vhost, better)}}},
                    vhost};
   };
-  const auto with_copies = [](std::int64_t copies) {
-    return amqp::Table{{{"ha-mode", "exactly"}, {"ha-params", copies}}};
+  const auto with_replicas = [](std::int64_t replicas) {
+    return amqp::Table{{{"ha-mode", "exactly"}, {"ha-params", replicas}}};
   };
   for (const std::string_view key : {broker::kPromoteOnFailureKey, broker::kPromoteOnShutdownKey})
     if (const amqp::Value* value = policy.definition.find(key); value != nullptr && *value == amqp::Value("always"))
@@ -82,10 +82,10 @@ void find_policy_problems(const broker::Catalog& catalog, const std::string& vho
   const amqp::Value* params = policy.definition.find(broker::kMirrorParamsKey);
   if (params == nullptr) return;
   const std::int64_t hosts = count_queue_hosts(catalog);
-  if (const auto copies = amqp::as_integer(*params); copies > hosts)
+  if (const auto replicas = amqp::as_integer(*params); replicas > hosts)
     problems.add("too_few_nodes_for_policy", Severity::notice, [&] {
-      return changed(fmt::format("requires {} replicas, but only {} of the nodes can host queues", *copies, hosts),
-                     "Add nodes, or reduce the number of replicas.", with_copies(hosts));
+      return changed(fmt::format("requires {} replicas, but only {} of the nodes can host queues", *replicas, hosts),
+                     "Add nodes, or reduce the number of replicas.", with_replicas(hosts));
     });
   const auto* names = params->get<amqp::Array>();
   if (names == nullptr) return;
@@ -96,7 +96,7 @@ void find_policy_problems(const broker::Catalog& catalog, const std::string& vho
     problems.add("policy_names_unknown_node", Severity::warning, [&] {
       return changed(fmt::format("places mirrors on '{}', which is not a cluster member", *unknown->text()),
                      "Correct the node name, or specify a number of replicas instead of node names.",
-                     with_copies(std::min(std::max<std::int64_t>(std::ssize(*names), 2), hosts)));
+                     with_replicas(std::min(std::max<std::int64_t>(std::ssize(*names), 2), hosts)));
     });
 }
 

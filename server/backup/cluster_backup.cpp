@@ -121,12 +121,12 @@ void BackupAttempt::cut() {
 }
 
 // An awaited copy is only kept for a repair. If its node runs, the export finds any damage that is left.
-void check_last_copies(const shard::PlacedQueue& queue, const BackupMembers& members, shard::Obstacles& obstacles) {
-  for (const shard::PlacedQueue::LastCopy& copy : queue.last_copies) {
-    const auto holder = members.members.find(copy.node);
+void check_last_replicas(const shard::PlacedQueue& queue, const BackupMembers& members, shard::Obstacles& obstacles) {
+  for (const shard::PlacedQueue::LastReplica& replica : queue.last_replicas) {
+    const auto holder = members.members.find(replica.node);
     if (holder == members.members.end()) continue;
     const broker::NodeDefinition& node = holder->second.node;
-    if (node.running && !copy.is_unmerged) continue;
+    if (node.running && !replica.is_unmerged) continue;
     obstacles.add(fmt::format("messages were lost to data corruption, but node {} may still hold them", node.name),
                   queue);
     if (!node.running) obstacles.set_lasting();
@@ -156,7 +156,7 @@ void BackupAttempt::check_owners(const std::string& why_outdated, const std::map
     } else if (!open_parts_.contains(node.id)) {
       obstacles_.add(fmt::format("the owner, node {}, has only just come back online", node.name), queue);
     }
-    check_last_copies(queue, members_, obstacles_);
+    check_last_replicas(queue, members_, obstacles_);
   }
 }
 

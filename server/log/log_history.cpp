@@ -17,7 +17,7 @@ bool LogHistory::has_ended(const Group& fault, Instant now) {
   using enum LastingFault;
   const LastingFault kind = fault.problem.fault;
   if (is_brief(kind)) return now - fault.last_ms >= kBriefFaultTime_ms;
-  const bool is_past = kind == data_damaged || kind == copies_lost || kind == index_repaired || kind == split_brain;
+  const bool is_past = kind == data_damaged || kind == replicas_lost || kind == index_repaired || kind == split_brain;
   return is_past && now - fault.last_ms >= kPastFaultTime_ms;
 }
 

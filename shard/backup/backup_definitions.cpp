@@ -89,7 +89,7 @@ bool DefinitionReducer::reduce_queue(QueueId id, broker::DefinitionWrite& record
                  .type = queue.type};
   for (const NodeId node : queue.retained->protected_nodes())
     if (broker::may_have_lost_messages(queue, node))
-      queues_[id].last_copies.push_back({node, queue.retained->find_unmerged(node) != nullptr});
+      queues_[id].last_replicas.push_back({node, queue.retained->find_unmerged(node) != nullptr});
   reduce_to_single_node(queue);
   record.value = broker::encode(queue);
   return true;

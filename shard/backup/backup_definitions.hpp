@@ -24,11 +24,11 @@ struct PlacedQueue {
   std::string name;
   broker::QueueType type = broker::QueueType::classic;
   // A replica that may still hold messages that the owner has lost to disk damage.
-  struct LastCopy {
+  struct LastReplica {
     NodeId node;
     bool is_unmerged = false;  // otherwise it is only awaited by a repair
   };
-  std::vector<LastCopy> last_copies = {};
+  std::vector<LastReplica> last_replicas = {};
 
   // Names the queue for an operator, such as "queue 'orders' in vhost '/'".
   std::string text() const;

@@ -66,7 +66,7 @@ persist::IoResult CutReader::read_store(persist::Store& store) {
     return true;
   };
   const auto read_queue_meta = [this](std::string_view key, std::string_view value) {
-    if (is_copy_state_key(key)) return true;
+    if (is_replica_state_key(key)) return true;
     std::optional<broker::QueueMeta> meta = decode_queue_meta(key, value);
     if (!meta) return false;
     contents_.add(*std::move(meta));

@@ -16,19 +16,19 @@ constexpr std::int64_t kRestartsAssumed = 100;
 
 // Returns false if the shard has no copy of the queue.
 bool record_reading(QueueHost& queues, QueueId id, const Now& now, broker::WalRecordWriter& wal) {
-  broker::QueueMessages* copy = nullptr;
-  if (queues.has_any(id)) queues.for_each_paged(id, [&](broker::PagedMessages& last) { copy = &last.messages; });
-  if (copy == nullptr) return false;
-  copy->record_clock(now, wal);
+  broker::QueueMessages* replica = nullptr;
+  if (queues.has_any(id)) queues.for_each_paged(id, [&](broker::PagedMessages& last) { replica = &last.messages; });
+  if (replica == nullptr) return false;
+  replica->record_clock(now, wal);
   return true;
 }
 
 }  // namespace
 
-void replace_lost_reading(broker::RecoveredQueue& copy, const Now& now) {
-  if (copy.meta.clock || (copy.chunks.empty() && copy.messages.empty())) return;
+void replace_lost_reading(broker::RecoveredQueue& replica, const Now& now) {
+  if (replica.meta.clock || (replica.chunks.empty() && replica.messages.empty())) return;
   const std::int64_t lag_ms = kRestartsAssumed * broker::DelayClock::kTolerance_ms;
-  copy.meta.clock = broker::ClockReading{.own_ms = now.wall_ms() - lag_ms, .wall_ms = now.wall_ms()};
+  replica.meta.clock = broker::ClockReading{.own_ms = now.wall_ms() - lag_ms, .wall_ms = now.wall_ms()};
 }
 
 void ClockRecorder::record(QueueHost& queues, const Now& now, broker::WalRecordWriter& wal) {
@@ -36,13 +36,13 @@ void ClockRecorder::record(QueueHost& queues, const Now& now, broker::WalRecordW
   const bool has_stepped = 2 * std::abs(lead_ms - wall_lead_ms_) >= broker::DelayClock::kTolerance_ms;
   if (has_stepped) wall_lead_ms_ = lead_ms;
   if (has_stepped || now.instant_ms >= next_round_) {
-    round_.assign(copies_.begin(), copies_.end());
+    round_.assign(replicas_.begin(), replicas_.end());
     next_round_ = now.instant_ms + kClockRoundEach_ms;
   }
   for (const QueueId id : std::exchange(added_, {}))
-    if (record_reading(queues, id, now, wal)) copies_.insert(id);
+    if (record_reading(queues, id, now, wal)) replicas_.insert(id);
   for (std::size_t left = kReadingsPerStepMax; left > 0 && !round_.empty(); --left, round_.pop_back())
-    if (!record_reading(queues, round_.back(), now, wal)) copies_.erase(round_.back());
+    if (!record_reading(queues, round_.back(), now, wal)) replicas_.erase(round_.back());
   if (!round_.empty() || deadline_ <= now.instant_ms)
     deadline_ = now.instant_ms + (round_.empty() ? kClockCheckEach_ms : 0);
 }

@@ -86,11 +86,12 @@ void warn_of_last_epochs(const broker::Catalog& catalog, QueueId id, LogLines& l
                    is_exhausted ? LogLevel::error : LogLevel::warning, LogCategory::queue});
 }
 
-LogLine lost_copies_line(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
+LogLine lost_replicas_line(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
   const std::string partition = queue.is_partition() ? fmt::format(", partition {}", queue.partitioning->number) : "";
-  return fault_line(LastingFault::copies_lost, fmt::format("queue: '{}' in vhost '{}'{} lost its last complete replica "
-                                                           "along with a node, and continues without its messages",
-                                                           queue.name, catalog.vhost(queue.vhost)->name, partition));
+  return fault_line(LastingFault::replicas_lost,
+                    fmt::format("queue: '{}' in vhost '{}'{} lost its last complete replica "
+                                "along with a node, and continues without its messages",
+                                queue.name, catalog.vhost(queue.vhost)->name, partition));
 }
 
 }  // namespace
@@ -172,8 +173,8 @@ LogLines change_log_lines(const broker::Catalog& catalog, const broker::CatalogC
     const auto* moved = std::get_if<broker::OwnerChanged>(&change);
     if (moved == nullptr) continue;
     warn_of_last_epochs(catalog, moved->queue, lines);
-    if (const broker::QueueDefinition* queue = moved->has_lost_all_copies ? catalog.queue(moved->queue) : nullptr)
-      lines.push_back(lost_copies_line(catalog, *queue));
+    if (const broker::QueueDefinition* queue = moved->has_lost_all_replicas ? catalog.queue(moved->queue) : nullptr)
+      lines.push_back(lost_replicas_line(catalog, *queue));
   }
   for (std::string& line : mirror_log_lines(catalog, applied))
     lines.push_back({std::move(line), LogLevel::info, LogCategory::mirroring});

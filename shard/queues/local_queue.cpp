@@ -36,7 +36,7 @@ void LocalQueue::load(broker::QueueContents contents, Epoch contested) {
   if (contents.storage != nullptr && contents.storage->senders() != nullptr)
     contents.storage->senders()->contest(contested);
   copied_end = contents.next_position;
-  copy = contents.copy;
+  replica = contents.replica;
   paged.messages.load(std::move(contents));
 }
 
@@ -65,8 +65,8 @@ bool LocalQueue::on_mirror_reply(NodeId from, mirror::ReplicationBody& reply, co
 }
 
 void LocalQueue::take_stamp(std::uint64_t batch, broker::WalRecordWriter& wal) {
-  copy = {{ref.epoch, batch}, broker::Trust::verified};
-  if (is_durable) wal.stamp(ref.id, copy);
+  replica = {{ref.epoch, batch}, broker::Trust::verified};
+  if (is_durable) wal.stamp(ref.id, replica);
 }
 
 }  // namespace warren::shard

@@ -57,8 +57,8 @@ struct LocalQueue {
     const auto* held = std::get_if<std::unique_ptr<Candidate>>(&stage);
     return held == nullptr ? nullptr : held->get();
   }
-  mirror::CopyRelease* release() const {
-    const auto* held = std::get_if<std::unique_ptr<mirror::CopyRelease>>(&stage);
+  mirror::ReplicaRelease* release() const {
+    const auto* held = std::get_if<std::unique_ptr<mirror::ReplicaRelease>>(&stage);
     return held == nullptr ? nullptr : held->get();
   }
   // Whether the queue may read chunks. During an election a merge may replace a chunk, and the reply would then lack
@@ -73,7 +73,7 @@ struct LocalQueue {
   std::unique_ptr<mirror::Replicator> replicator;          // null: it has no mirrors
   // An epoch may begin with an election. Afterwards the owner releases the queue's retained replicas, if it has any.
   // Neither pointer is null.
-  std::variant<std::monostate, std::unique_ptr<Candidate>, std::unique_ptr<mirror::CopyRelease>> stage;
+  std::variant<std::monostate, std::unique_ptr<Candidate>, std::unique_ptr<mirror::ReplicaRelease>> stage;
   std::unique_ptr<mirror::Verification> verification;  // comparison with the mirrors; null if there is none
   std::unique_ptr<broker::QueueTraffic> traffic;       // null: no message yet
   Instant transfer_retry_ms = kNever;                  // when to retry the transfer to the preferred owner
@@ -81,7 +81,7 @@ struct LocalQueue {
   Instant scheduled_ms = kNever;
   // The stamp and trust level of this replica. During the election they date from before this epoch; afterwards the
   // stamp follows the replicator's last batch. The stamp is zero if the queue was never replicated.
-  broker::CopyState copy;
+  broker::ReplicaState replica;
   Position copied_end = 0;
   std::uint64_t counted_bytes = 0;  // see QueueSizeTracker
   std::uint32_t movable_at_s = 0;   // the earliest time of its next transfer

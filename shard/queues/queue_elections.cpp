@@ -45,7 +45,7 @@ void log_win(const broker::Catalog& catalog, const broker::QueueDefinition& queu
 void QueueElections::begin_epoch(LocalQueue& hosted, const broker::QueueDefinition& definition, const Now& now,
                                  HostEffects effects) {
   if (definition.mirrors_version == 0) return;
-  if (parts_.is_registered && !mirror::needs_election(parts_.catalog, definition, hosted.copy.trust))
+  if (parts_.is_registered && !mirror::needs_election(parts_.catalog, definition, hosted.replica.trust))
     return hosted.take_stamp(0, effects.wal);
   hosted.stage = std::make_unique<Candidate>(now.instant_ms);
   ++running_;
@@ -60,7 +60,7 @@ void QueueElections::step_election(LocalQueue& hosted, const Now& now, HostEffec
     return hosted.candidate()->election.rest();
   }
   if (hosted.candidate()->merge && !step_merge(hosted, now, effects)) return;
-  const mirror::StampResponse own{hosted.copy, parts_.mirrors.has_stopped_in_order()};
+  const mirror::StampResponse own{hosted.replica, parts_.mirrors.has_stopped_in_order()};
   const auto in_sync = last_in_sync_.find(hosted.ref.id);
   const mirror::Candidacy candidacy{.catalog = parts_.catalog,
                                     .queue = *queue,
@@ -73,8 +73,8 @@ void QueueElections::step_election(LocalQueue& hosted, const Now& now, HostEffec
   if (outcome == Outcome::open) return;
   if (outcome == Outcome::conceded) {
     // Under load, the stamps of the members differ at most failovers.
-    if (own.copy.trust == broker::Trust::verified) return;
-    const char* reason = own.copy.trust == broker::Trust::damaged ? "damaged" : "not the most recent one";
+    if (own.replica.trust == broker::Trust::verified) return;
+    const char* reason = own.replica.trust == broker::Trust::damaged ? "damaged" : "not the most recent one";
     return log_.push_back(election_line(parts_.catalog, *queue,
                                         fmt::format("the replica on this node is {}; node {} takes over", reason,
                                                     parts_.catalog.node(hosted.candidate()->election.winner())->name)));
@@ -167,7 +167,8 @@ void QueueElections::update_release(LocalQueue& hosted, const broker::QueueDefin
     return;
   }
   if (hosted.release() == nullptr)
-    hosted.stage = std::make_unique<mirror::CopyRelease>(std::move(merged), parts_.last_replication_id, merge_turns_);
+    hosted.stage =
+        std::make_unique<mirror::ReplicaRelease>(std::move(merged), parts_.last_replication_id, merge_turns_);
   has_had_releases_ = true;
 }
 

@@ -77,10 +77,10 @@ class QueueElections {
   // Sets the queues with a chunk under repair. Returns the queues for which update_release() must be called.
   std::vector<QueueId> set_open_repairs(mirror::OpenRepairs repairs);
   bool has_open_repairs() const { return !open_repairs_.empty(); }
-  // Creates or removes the queue's CopyRelease, depending on whether it has retained replicas or open repairs. For
-  // `merged`, see CopyRelease.
+  // Creates or removes the queue's ReplicaRelease, depending on whether it has retained replicas or open repairs. For
+  // `merged`, see ReplicaRelease.
   void update_release(LocalQueue& hosted, const broker::QueueDefinition& definition, std::vector<NodeId> merged = {});
-  // Returns the recovered messages that a stream must append in this batch. Requires: the queue has a CopyRelease.
+  // Returns the recovered messages that a stream must append in this batch. Requires: the queue has a ReplicaRelease.
   std::vector<broker::AddressedCommand> step_release(LocalQueue& hosted, broker::QueuePhase phase, const Now& now,
                                                      HostEffects effects);
 
@@ -97,7 +97,7 @@ class QueueElections {
   std::vector<QueueId> merging_;                           // empty outside QueueHost::end_batch()
   mirror::OpenRepairs open_repairs_;
   std::size_t running_ = 0;
-  bool has_had_releases_ = false;  // some queue has created a CopyRelease
+  bool has_had_releases_ = false;  // some queue has created a ReplicaRelease
   LogLines log_;
 };
 

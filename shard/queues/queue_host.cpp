@@ -194,7 +194,7 @@ void QueueHost::on_deleted(QueueId id, HostEffects effects) {
   // messages then.
   if (hosted->is_durable && had_messages)
     effects.wal.removed_below(id, hosted->paged.messages.meta().next_position, divergent_.reserved(id));
-  if (hosted->is_durable && hosted->copy.stamp.epoch) effects.wal.stamp(id, broker::kDroppedCopy);
+  if (hosted->is_durable && hosted->replica.stamp.epoch) effects.wal.stamp(id, broker::kDroppedReplica);
   broker::QueueEffects out = hosted.last_effects();
   hosted->queue->on_deleted(out);
   if (hosted->replicator != nullptr) hosted->replicator->release_all(effects.session_events);

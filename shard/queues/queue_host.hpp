@@ -193,7 +193,7 @@ class QueueHost {
   // recent.
   bool is_candidate(QueueId id) const { return find(id) != nullptr && find(id)->candidate() != nullptr; }
   // Returns the stamp and trust level of this shard's replica of the queue, or nothing if the shard hosts no replica.
-  std::optional<broker::CopyState> copy_state(QueueId id) const;
+  std::optional<broker::ReplicaState> replica_state(QueueId id) const;
   // Whether this shard owns the queue, and deleting the queue and this node's data would lose none of its messages.
   bool is_known_empty(QueueId id) const;
   // Returns the log lines about elections that were produced since the last call.
@@ -205,7 +205,7 @@ class QueueHost {
 
   // If this shard owns the queue, turns it into a mirror without an owner: its messages are kept, but neither expire
   // nor are delivered. The queue need not exist in the catalog. A later reconcile() turns the mirror back into a queue.
-  void keep_as_copy(const broker::QueueDefinition& definition, HostEffects effects);
+  void keep_as_replica(const broker::QueueDefinition& definition, HostEffects effects);
   // Marks this shard's replica as damaged, because its stamp comes from a discarded generation and proves nothing in
   // the current one. An owned queue becomes a mirror; reconcile() must follow.
   void mark_damaged(const broker::QueueDefinition& definition, HostEffects effects);

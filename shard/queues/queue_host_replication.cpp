@@ -22,10 +22,10 @@ bool is_marked_down(const broker::Catalog& catalog, NodeId self) {
 
 // A mirror of a classic queue may lose its place to an empty one while its node is paused or restarts. Until another
 // mirror is in sync, its copy is the only one besides the owner's, and the next election may need it. The catalog says
-// so, except for a mirror that has lost its place before the feature kRetainedCopies.
+// so, except for a mirror that has lost its place before the feature kRetainedReplicas.
 bool may_be_needed(const mirror::Mirror& former, const broker::QueueDefinition& queue, NodeId self) {
   if (queue.retained->has(self)) return true;
-  return former.copy().trust != broker::Trust::damaged && former.copy().stamp.epoch && !queue.has_members() &&
+  return former.replica().trust != broker::Trust::damaged && former.replica().stamp.epoch && !queue.has_members() &&
          !queue.mirrors.empty() && queue.in_sync.empty();
 }
 
@@ -35,7 +35,7 @@ broker::QueueContents first_contents(const broker::QueueDefinition& queue, NodeI
   if (!is_registered || queue.mirrors_version != 1 || !contains(queue.in_sync, self)) return {};
   broker::QueueContents contents{std::make_unique<broker::QueueStorage>()};
   contents.storage->senders(queue.ref.epoch);
-  contents.copy.trust = broker::Trust::verified;
+  contents.replica.trust = broker::Trust::verified;
   return contents;
 }
 
@@ -111,12 +111,12 @@ broker::QueueContents QueueHost::take_contents(QueueId id, HostEffects effects) 
   LocalQueue& hosted = *open(id, effects);
   if (hosted.replicator != nullptr) hosted.replicator->reject_pending(effects.session_events);
   broker::QueueContents contents = hosted.queue->take_contents();
-  contents.copy = hosted.copy;
+  contents.replica = hosted.replica;
   contents.replicated_end = hosted.replicator == nullptr ? contents.next_position : hosted.replicator->replicated_end();
   // An owner that has got no numbered publish knows that, like its mirrors (mirror/catch_up). Without a table, it would
   // flag all repeats if the queue came back before the next catch-up. A replica that was loaded from disk knows nothing
   // about the publishes that an earlier process accepted in this epoch.
-  if (hosted.replicator != nullptr && contents.storage != nullptr && hosted.copy.trust == broker::Trust::verified)
+  if (hosted.replicator != nullptr && contents.storage != nullptr && hosted.replica.trust == broker::Trust::verified)
     contents.storage->senders(hosted.ref.epoch);
   // The queue's batch may be open. Its removals must reach the WAL now: a mirror that gets the same messages again
   // would write them after the new enqueue records, and lose the messages in a restart.
@@ -124,7 +124,7 @@ broker::QueueContents QueueHost::take_contents(QueueId id, HostEffects effects) 
     contents.storage->flush(hosted.ref.id, effects.wal);
     contents.storage->chunks().take_erased(hosted.ref.id, effects.erased_chunks);
   }
-  hosted.copy = {};
+  hosted.replica = {};
   if (catalog_.queue(hosted.ref.id) == nullptr)
     on_deleted(hosted.ref.id, effects);
   else
@@ -132,10 +132,10 @@ broker::QueueContents QueueHost::take_contents(QueueId id, HostEffects effects) 
   return contents;
 }
 
-std::optional<broker::CopyState> QueueHost::copy_state(QueueId id) const {
-  if (const LocalQueue* hosted = find(id)) return hosted->copy;
+std::optional<broker::ReplicaState> QueueHost::replica_state(QueueId id) const {
+  if (const LocalQueue* hosted = find(id)) return hosted->replica;
   const mirror::Mirror* mirror = mirrors_.find(id);
-  return mirror == nullptr ? std::nullopt : std::optional(mirror->copy());
+  return mirror == nullptr ? std::nullopt : std::optional(mirror->replica());
 }
 
 // ---- elections ----
@@ -147,13 +147,13 @@ void QueueHost::apply_merge_batch(QueueId id, const Now& now, HostEffects effect
   const broker::QueueDefinition& definition = *catalog_.queue(id);
   // The election continues in the new object.
   auto candidate = std::get<std::unique_ptr<Candidate>>(std::exchange(former.stage, {}));
-  mirror::Mirror copy(former.ref, former.paged.messages.levels(), former.is_durable);
-  copy.load(take_contents(id, effects));
+  mirror::Mirror replica(former.ref, former.paged.messages.levels(), former.is_durable);
+  replica.load(take_contents(id, effects));
   std::vector<mirror::ReplicationMessage> no_replies;
   mirror::MirrorEffects out{effects.wal, effects.next_write, no_replies, effects.erased_chunks};
-  copy.merge(candidate->merge->take_batch(), now, out);
+  replica.merge(candidate->merge->take_batch(), now, out);
 
-  create(definition, now, copy.take_contents());
+  create(definition, now, replica.take_contents());
   LocalQueue& merged = *find(id);
   merged.stage = std::move(candidate);
   update_replicator(merged, definition, effects);
@@ -198,8 +198,9 @@ void QueueHost::update_replicator(LocalQueue& hosted, const broker::QueueDefinit
     return replicator.reset();
   }
   if (replicator == nullptr) {
-    const std::uint64_t last_batch = hosted.copy.stamp.epoch == hosted.ref.epoch ? hosted.copy.stamp.batch : 0;
-    if (hosted.candidate() == nullptr && hosted.copy.stamp.epoch != hosted.ref.epoch) hosted.take_stamp(0, effects.wal);
+    const std::uint64_t last_batch = hosted.replica.stamp.epoch == hosted.ref.epoch ? hosted.replica.stamp.batch : 0;
+    if (hosted.candidate() == nullptr && hosted.replica.stamp.epoch != hosted.ref.epoch)
+      hosted.take_stamp(0, effects.wal);
     replicator = std::make_unique<mirror::Replicator>(
         definition.ref, last_replication_id_, storage_.catch_up_max_bytes_per_s, last_batch, gate_.wait_limit_ms());
     if (hosted.candidate() != nullptr) replicator->await_election();
@@ -219,8 +220,8 @@ void QueueHost::finish_replication(LocalQueue& hosted, broker::Majority majority
     hosted.replicator->end_batch(messages, write, effects.durable.of(hosted.ref.id), now,
                                  effects.of_replicator(catch_up_budget_));
     if (const std::uint64_t batch = hosted.replicator->last_batch_index();
-        hosted.candidate() == nullptr && batch != hosted.copy.stamp.batch) {
-      hosted.copy.stamp.batch = batch;
+        hosted.candidate() == nullptr && batch != hosted.replica.stamp.batch) {
+      hosted.replica.stamp.batch = batch;
       // Transient messages alone cause no write.
       if (write != 0) hosted.take_stamp(batch, effects.wal);
     }

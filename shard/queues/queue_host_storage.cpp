@@ -21,7 +21,7 @@ void QueueHost::restore(broker::RecoveredQueue recovered, const Now& now) {
   if (LocalQueue* hosted = find(id)) {
     broker::check_keys(contents, catalog_.queue(id)->history->contested);
     // Without an election, the queue has taken the stamp of its epoch already.
-    if (hosted->candidate() == nullptr) contents.copy = hosted->copy;
+    if (hosted->candidate() == nullptr) contents.replica = hosted->replica;
     hosted->load(std::move(contents), catalog_.queue(id)->history->contested);
     schedule(*hosted);
     mark_dirty(*hosted);
@@ -31,14 +31,14 @@ void QueueHost::restore(broker::RecoveredQueue recovered, const Now& now) {
   paging_.lists().update(paged);
 }
 
-void QueueHost::keep_as_copy(const broker::QueueDefinition& definition, HostEffects effects) {
+void QueueHost::keep_as_replica(const broker::QueueDefinition& definition, HostEffects effects) {
   if (!has(definition.ref.id)) return;
   broker::QueueContents contents = take_contents(definition.ref.id, effects);
   mirrors_.add(definition, hosted_settings(catalog_, storage_, definition, nullptr), std::move(contents));
 }
 
 void QueueHost::mark_damaged(const broker::QueueDefinition& definition, HostEffects effects) {
-  keep_as_copy(definition, effects);
+  keep_as_replica(definition, effects);
   if (mirror::Mirror* mirror = mirrors_.find(definition.ref.id)) mirror->mark_damaged(effects.wal);
 }
 
@@ -105,7 +105,7 @@ bool QueueHost::flush_range(QueueId id, const SegmentRange& span, std::size_t by
   if (!is_here) job.erased_queues.push_back(id);
   if (is_complete) paging_.key_blocks().update(id, keys, span.keys, now, job);
   // Not the present stamp: the WAL may still lose the later messages that it covers.
-  if (is_here && is_complete && span.copy) job.copy_states.push_back({id, *span.copy});
+  if (is_here && is_complete && span.replica) job.replica_states.push_back({id, *span.replica});
   return is_complete;
 }
 

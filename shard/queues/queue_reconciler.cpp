@@ -14,7 +14,7 @@ constexpr Instant kNewLogTimeout_ms = 10'000;
 
 // A stamp from a discarded epoch may be higher than the winner's, but says nothing about the winner's messages. The
 // copy must count as damaged, or it could win an election.
-bool has_divergent_stamp(const DivergentQueue& queue, const broker::CopyState& state) {
+bool has_divergent_stamp(const DivergentQueue& queue, const broker::ReplicaState& state) {
   return state.stamp.epoch && queue.is_divergent(broker::first_position(state.stamp.epoch));
 }
 
@@ -30,7 +30,7 @@ void QueueReconciler::start(const RecoveredBodies& bodies, std::vector<broker::R
   const NodeId self = settings_.identity.self;
   queues_.start(wal_tracker_.has_stopped_in_order(), wal_tracker_.take_last_in_sync(), now);
   queues_.set_registered(is_registered(catalog_, settings_.identity));
-  add_lost_copies(recovered);
+  add_lost_replicas(recovered);
   for (const QueueId id : defined_queues()) {
     const broker::QueueDefinition& queue = *catalog_.queue(id);
     if (queue.owner == self || queue.mirrored_by(self)) queues_.reconcile(queue, self, now, effects);
@@ -61,7 +61,7 @@ void QueueReconciler::erase(const broker::RecoveredQueue& deleted, HostEffects e
   wal_tracker_.mark_changed(id);
   if (!deleted.chunks.empty() || !deleted.messages.empty())
     effects.wal.removed_below(id, deleted.meta.next_position, queues_.divergent().reserved(id));
-  if (deleted.copy.stamp.epoch) effects.wal.stamp(id, broker::kDroppedCopy);
+  if (deleted.replica.stamp.epoch) effects.wal.stamp(id, broker::kDroppedReplica);
 }
 
 void QueueReconciler::restore(broker::RecoveredQueue recovered, const Now& now, HostEffects effects) {
@@ -78,18 +78,18 @@ void QueueReconciler::restore(broker::RecoveredQueue recovered, const Now& now, 
 // Adds entries for the copies of which recovery has found no record. Without one, such a copy would start like that of
 // a new queue, which is known to have missed nothing. But damage may have taken every record, so it counts as damaged.
 // And a mirror that is still in its first in-sync set may come from an old snapshot, so it counts as unverified.
-void QueueReconciler::add_lost_copies(std::vector<broker::RecoveredQueue>& recovered) const {
+void QueueReconciler::add_lost_replicas(std::vector<broker::RecoveredQueue>& recovered) const {
   const auto id_of = [](const broker::RecoveredQueue& queue) { return queue.meta.queue; };
   const std::size_t found = recovered.size();
   for (const QueueId id : defined_queues()) {
     const broker::QueueDefinition& queue = *catalog_.queue(id);
     const NodeId self = settings_.identity.self;
-    const bool has_copy = queue.mirrors_version != 0 && (queue.owner == self || queue.mirrored_by(self));
-    if (!has_copy || !queue.survives_restart() ||
+    const bool has_replica = queue.mirrors_version != 0 && (queue.owner == self || queue.mirrored_by(self));
+    if (!has_replica || !queue.survives_restart() ||
         std::ranges::binary_search(std::span(recovered).first(found), id, {}, id_of))
       continue;
     if (id <= wal_tracker_.damaged_through())
-      recovered.push_back({.meta = {id}, .copy = broker::kDroppedCopy});
+      recovered.push_back({.meta = {id}, .replica = broker::kDroppedReplica});
     else if (queue.mirrors_version == 1 && queue.owner != self)
       recovered.push_back({.meta = {id}});
   }
@@ -128,7 +128,7 @@ void QueueReconciler::reconcile(QueueId id, const Now& now, HostEffects effects)
     queues_.reconcile(*queue, self, now, effects);
   if (auto early = recovered_early_.extract(id)) {
     // Without the former definition, it is unknown whether the stamp is one of a discarded generation.
-    early.mapped().copy.trust = broker::Trust::damaged;
+    early.mapped().replica.trust = broker::Trust::damaged;
     restore(std::move(early.mapped()), now, effects);
   }
 }
@@ -142,7 +142,7 @@ void QueueReconciler::drop(QueueId id, HostEffects effects) {
 
 void QueueReconciler::set_aside(std::vector<DivergentQueue> divergent, const Now& now, HostEffects effects) {
   for (DivergentQueue& queue : divergent) {
-    const std::optional<broker::CopyState> state = queues_.copy_state(queue.definition.ref.id);
+    const std::optional<broker::ReplicaState> state = queues_.replica_state(queue.definition.ref.id);
     const bool is_stamp_void = state && has_divergent_stamp(queue, *state);
     if (is_stamp_void) queues_.mark_damaged(queue.definition, effects);
     replay_.add(queues_.set_aside(std::move(queue), effects), now, effects);
@@ -156,9 +156,9 @@ HeldMessages& QueueReconciler::set_aside(DivergentQueue queue, std::vector<broke
   const auto found = std::ranges::lower_bound(recovered, id, {}, [](const auto& one) { return one.meta.queue; });
   broker::RecoveredQueue divergent;
   if (found != recovered.end() && found->meta.queue == id) {
-    if (has_divergent_stamp(queue, found->copy)) {
-      found->copy.trust = broker::Trust::damaged;
-      wal_tracker_.records().stamp(id, found->copy);
+    if (has_divergent_stamp(queue, found->replica)) {
+      found->replica.trust = broker::Trust::damaged;
+      wal_tracker_.records().stamp(id, found->replica);
     }
     divergent = take_divergent(*found, queue);
   }

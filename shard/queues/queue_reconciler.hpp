@@ -47,7 +47,7 @@ class QueueReconciler {
   void execute(const ReconcileQueues& action, const Now& now, HostEffects effects);
   void execute(const DropQueue& action, const Now&, HostEffects effects) { drop(action.queue, effects); }
   void execute(const KeepQueues& action, const Now&, HostEffects effects) {
-    for (const broker::QueueDefinition& queue : action.queues) queues_.keep_as_copy(queue, effects);
+    for (const broker::QueueDefinition& queue : action.queues) queues_.keep_as_replica(queue, effects);
   }
   void execute(const ApplyPolicies& action, const Now& now, HostEffects effects) {
     if (action.to_all) queues_.sweep_queues(SweepScope::all, now, effects);
@@ -93,7 +93,7 @@ class QueueReconciler {
   // Erases what recovery has found of a queue that was deleted while this node was down.
   void erase(const broker::RecoveredQueue& deleted, HostEffects effects);
   void drop(QueueId id, HostEffects effects);
-  void add_lost_copies(std::vector<broker::RecoveredQueue>& recovered) const;
+  void add_lost_replicas(std::vector<broker::RecoveredQueue>& recovered) const;
 
   const ShardSettings& settings_;
   const broker::Catalog& catalog_;

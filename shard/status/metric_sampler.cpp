@@ -137,14 +137,14 @@ void MetricSampler::find_exchanges(const broker::Catalog& catalog, const manage:
 }
 
 manage::DamageCounts damage_counts(const Shard& shard) {
-  manage::DamageCounts counts{.repaired_copies = shard.queues().mirrors().repaired_copies(),
+  manage::DamageCounts counts{.repaired_replicas = shard.queues().mirrors().repaired_replicas(),
                               .damaged_chunks = shard.repair_counts().damaged_chunks,
                               .repaired_chunks = shard.repair_counts().repaired_chunks,
                               .scrub_passes = shard.scrub_counts().passes,
                               .scrubbed_chunks = shard.scrub_counts().chunks};
   shard.queues().for_each([&](QueueId id) {
-    const std::optional<broker::CopyState> copy = shard.queues().copy_state(id);
-    if (copy && copy->trust == broker::Trust::damaged) ++counts.damaged_copies;
+    const std::optional<broker::ReplicaState> replica = shard.queues().replica_state(id);
+    if (replica && replica->trust == broker::Trust::damaged) ++counts.damaged_replicas;
   });
   return counts;
 }

@@ -23,12 +23,13 @@ constexpr std::uint64_t kListedObjectUnits = 50;
 constexpr std::uint64_t kCountRowUnits = 300;
 
 // A queue with one member has no replicator, and counts no batches.
-std::vector<manage::CopyProgress> progress_of_copies(NodeId owner, const mirror::Replicator* replicator) {
+std::vector<manage::ReplicaProgress> progress_of_replicas(NodeId owner, const mirror::Replicator* replicator) {
   if (replicator == nullptr) return {{owner}};
-  std::vector<manage::CopyProgress> copies{{owner, replicator->last_batch_index(), replicator->last_batch_index()}};
+  std::vector<manage::ReplicaProgress> replicas{
+      {owner, replicator->last_batch_index(), replicator->last_batch_index()}};
   for (const mirror::MirrorProgress& one : replicator->mirrors())
-    copies.push_back({one.node, one.received_batch(), one.durable_batch()});
-  return copies;
+    replicas.push_back({one.node, one.received_batch(), one.durable_batch()});
+  return replicas;
 }
 
 std::vector<manage::CatchUpProgress> progress_of_catch_ups(const mirror::Replicator& replicator, Instant now) {
@@ -55,7 +56,7 @@ void add_queue_row(const manage::ShardQuery& query, const broker::Catalog& catal
   listing.backlog = manage::measure_backlog(queues.queue(id), stats, listing.traffic, now);
   listing.use = {queues.last_used(id), queues.statistics().interval()};
   if (std::ranges::count(query.columns, manage::kMemberProgress) != 0)
-    listing.copies = progress_of_copies(queue->owner, replicator);
+    listing.replicas = progress_of_replicas(queue->owner, replicator);
   if (replicator != nullptr && std::ranges::count(query.columns, manage::kCatchUps) != 0)
     listing.catch_ups = progress_of_catch_ups(*replicator, now.instant_ms);
   if (manage::needs_breakdown(query.columns)) listing.breakdown = queues.queue(id).breakdown();
@@ -69,13 +70,13 @@ void add_if_empty(QueueId id, const QueueHost& queues, manage::Rows& rows) {
       {{}, {{manage::kEmptyQueue, id.value}, {"next_position", queues.messages_of(id)->meta().next_position}}});
 }
 
-void examine_copy(const broker::Catalog& catalog, QueueId id, const QueueHost& queues, std::string_view node,
-                  manage::ProblemList& problems) {
+void examine_replica(const broker::Catalog& catalog, QueueId id, const QueueHost& queues, std::string_view node,
+                     manage::ProblemList& problems) {
   const broker::QueueDefinition* queue = catalog.queue(id);
-  const std::optional<broker::CopyState> copy = queues.copy_state(id);
-  if (queue != nullptr && copy)
-    manage::find_copy_problems(catalog, *queue, node, copy->trust == broker::Trust::damaged, queues.is_candidate(id),
-                               problems);
+  const std::optional<broker::ReplicaState> replica = queues.replica_state(id);
+  if (queue != nullptr && replica)
+    manage::find_replica_problems(catalog, *queue, node, replica->trust == broker::Trust::damaged,
+                                  queues.is_candidate(id), problems);
 }
 
 std::vector<QueueId> queues_to_examine(const manage::ShardQuery& query, const broker::Catalog& catalog,
@@ -216,7 +217,7 @@ void ShardQueries::examine_queue(Listing& listing, const broker::Catalog& catalo
       if (session.node != definition->owner)
         listing.holders.add_connection(definition->vhost, session, {}, count * broker::kQueueUnackedBytes);
   }
-  examine_copy(catalog, id, queues, sessions.node_name(), listing.problems);
+  examine_replica(catalog, id, queues, sessions.node_name(), listing.problems);
   if (const broker::QueueMessages* messages = queues.messages_of(id))
     listing.holders.add_queue(*definition, messages->memory().ready_bytes + messages->memory().unacked_bytes);
 }

@@ -91,7 +91,7 @@ bool RecoveredQueues::apply(const broker::WalRecord& record, bool is_stored) {
       break;
     case broker::RecordTag::stamp:
       // A copy that is marked as damaged claims nothing.
-      if (queue.holes.empty() || record.copy.trust == broker::Trust::damaged) queue.copy = record.copy;
+      if (queue.holes.empty() || record.replica.trust == broker::Trust::damaged) queue.replica = record.replica;
       has_void_stamps_ |= !queue.holes.empty();
       break;
     case broker::RecordTag::offsets:
@@ -188,7 +188,7 @@ broker::RecoveredQueue RecoveredQueues::finish(QueueId id, Queue& queue) {
         distrusts_keys_ ? broker::PositionSet::all_from(1) : broker::PositionSet::from_ranges(std::move(queue.holes));
     keys = std::exchange(queue.keys, nullptr)->finish(lost, has_dropped_keys_);
   }
-  return {std::move(queue.meta), std::move(queue.chunks), std::move(queue.messages), queue.copy, std::move(keys)};
+  return {std::move(queue.meta), std::move(queue.chunks), std::move(queue.messages), queue.replica, std::move(keys)};
 }
 
 }  // namespace warren::shard

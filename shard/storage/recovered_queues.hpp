@@ -26,7 +26,7 @@ class RecoveredQueues {
  public:
   void add(broker::ChunkMeta meta);
   void add(broker::QueueMeta meta);
-  void add(QueueId id, const broker::CopyState& state) { queue(id).copy = state; }
+  void add(QueueId id, const broker::ReplicaState& state) { queue(id).replica = state; }
   // See KeyReplay::add_block(). May also be called after the records.
   bool add(const KeyBlockId& block, std::string_view encoded) {
     return keys_of(queue(block.queue)).add_block(block.first, encoded);
@@ -67,7 +67,7 @@ class RecoveredQueues {
     // positions after newer ones. Keeping them apart spares removals a linear search. Contains no removed messages.
     std::map<Position, broker::StoredMessage> out_of_order;
     broker::DeliveryCounts counts;
-    broker::CopyState copy;
+    broker::ReplicaState replica;
     // The messages that never reached the store; see has_holes(). No batch after a hole was acknowledged, so later
     // stamps are ignored.
     std::vector<broker::PositionRange> holes;

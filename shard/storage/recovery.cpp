@@ -52,7 +52,7 @@ class Recovery {
   // a later one could not, such as that a copy is damaged: the evidence goes when the WAL is recycled.
   bool needs_checkpoint() const { return misplaced_ || has_conclusions_; }
   bool is_misplaced() const { return misplaced_; }
-  bool has_damaged_copies() const { return has_damaged_copies_; }
+  bool has_damaged_replicas() const { return has_damaged_replicas_; }
   // Moves the result out. Requires: nothing is misplaced.
   RecoveredNode result();
   // Moves the contents of the WALs to the store.
@@ -66,7 +66,7 @@ class Recovery {
   void read_wal_batch(std::uint32_t shard, broker::WalRecordReader reader, bool is_stored, bool& valid);
   bool read_meta(std::string_view key, std::string_view value);
   void give_up_raft_log();
-  void mark_copies_damaged();
+  void mark_replicas_damaged();
   persist::IoResult reset_progress();
   WalProgress progress_at_end(std::uint32_t shard, const persist::WalTail& tail) const;
   bool has_stopped_in_order() const;
@@ -112,7 +112,7 @@ class Recovery {
   StoreJob garbage_;                       // erases the data without references
   bool undamaged_ = true;                  // nothing is damaged, so data without references is garbage
   bool may_lack_definitions_ = false;      // or Raft state, because of damage
-  bool has_damaged_copies_ = false;        // this pass has marked them
+  bool has_damaged_replicas_ = false;      // this pass has marked them
   bool has_conclusions_ = false;           // see needs_checkpoint()
   std::vector<std::string> log_;
 };
@@ -170,8 +170,8 @@ persist::IoResult Recovery::read_store() {
         StoreTable::chunks, [&](auto key, auto value) { return read_into_queues(decode_chunk_meta(key, value)); },
         "chunk");
   const auto read_queue = [&](std::string_view key, std::string_view value) {
-    if (!is_copy_state_key(key)) return read_into_queues(decode_queue_meta(key, value));
-    const std::optional<StoredCopyState> stored = decode_copy_state(key, value);
+    if (!is_replica_state_key(key)) return read_into_queues(decode_queue_meta(key, value));
+    const std::optional<StoredReplicaState> stored = decode_replica_state(key, value);
     if (stored) contents_.add(stored->queue, stored->state);
     return stored.has_value();
   };
@@ -329,7 +329,7 @@ persist::IoResult Recovery::read() {
   contents_.take([this](broker::RecoveredQueue queue) { assign_to_shard(std::move(queue)); });
   if (persist::IoResult outcome = find_unused_bodies(); !outcome) return outcome;
   erase_garbage();
-  if (!undamaged_ || identity_.is_restored) mark_copies_damaged();
+  if (!undamaged_ || identity_.is_restored) mark_replicas_damaged();
   has_conclusions_ |= contents_.has_void_stamps() || contents_.has_dropped_keys();
   return needs_checkpoint() ? Done{} : reset_progress();
 }
@@ -365,18 +365,18 @@ void Recovery::give_up_raft_log() {
 // It is unknown whose records the damage has taken, so no copy here may win an election by its stamp. A node that has
 // never had a peer has no copies; it stores no conclusion, and reports its damage at each start until the WAL has
 // passed it.
-void Recovery::mark_copies_damaged() {
+void Recovery::mark_replicas_damaged() {
   if (catalog_.counters().node <= NodeId(1) && !has_other_members(raft_state_) && !identity_.has_had_peers) return;
   for (RecoveredShard& shard : recovered_shards_)
     for (broker::RecoveredQueue& queue : shard.queues) {
       damaged_through_ = std::max(damaged_through_, queue.meta.queue);
-      queue.copy.trust = broker::Trust::damaged;
+      queue.replica.trust = broker::Trust::damaged;
     }
   // A queue may have lost all its records, and is then not in the lists above. So every id that may have been declared
   // counts: those in the log that is not applied yet, or with an incomplete catalog all ids.
   const QueueId last = may_lack_definitions_ ? kAllQueues : next_catalog().counters().queue;
   damaged_through_ = std::max(damaged_through_, last);
-  has_damaged_copies_ = true;
+  has_damaged_replicas_ = true;
   has_conclusions_ = true;
 }
 
@@ -427,7 +427,8 @@ void Recovery::assign_to_shard(broker::RecoveredQueue queue) {
     part.wal.ranges[id] = {queue.messages.front().position, queue.messages.back().position};
   else if (seen != wal_of_queue_.end())
     part.wal.ranges[id] = {};
-  if (seen != wal_of_queue_.end() && queue.copy != broker::CopyState{}) part.wal.ranges[id].copy = queue.copy;
+  if (seen != wal_of_queue_.end() && queue.replica != broker::ReplicaState{})
+    part.wal.ranges[id].replica = queue.replica;
   if (queue.keys.in_wal.first != 0) part.wal.ranges[id].keys = queue.keys.in_wal;
   for (const broker::ChunkMeta& meta : queue.chunks) add_body_references(meta.bodies, shard);
   part.queues.push_back(std::move(queue));
@@ -520,8 +521,8 @@ void Recovery::note_last_in_sync(RecoveredShard& shard) const {
   if (!raft_state_.contains(raft::record_key(RaftStateTag::applied))) return;
   for (const broker::RecoveredQueue& recovered : shard.queues) {
     const broker::QueueDefinition* queue = catalog_.queue(recovered.meta.queue);
-    if (recovered.copy.trust == broker::Trust::damaged && queue != nullptr && !queue->has_members() &&
-        queue->owner == identity_.self && queue->ref.epoch == recovered.copy.stamp.epoch)
+    if (recovered.replica.trust == broker::Trust::damaged && queue != nullptr && !queue->has_members() &&
+        queue->owner == identity_.self && queue->ref.epoch == recovered.replica.stamp.epoch)
       shard.wal.last_in_sync[queue->ref.id] = {queue->in_sync};
   }
 }
@@ -570,7 +571,8 @@ void Recovery::move_to_store(StoreJob& job, SharedBodies& bodies, broker::Recove
       type.make(definition != nullptr ? definition->ref : QueueRef{recovered.meta.queue, {}}, settings, now_);
   broker::QueueMessages& messages = queue->messages();
   std::vector<broker::ChunkMeta> chunks = recovered.chunks;
-  if (recovered.copy != broker::CopyState{}) job.copy_states.push_back({recovered.meta.queue, recovered.copy});
+  if (recovered.replica != broker::ReplicaState{})
+    job.replica_states.push_back({recovered.meta.queue, recovered.replica});
   KeyBlocks key_blocks;
   key_blocks.restore(recovered.meta.queue, recovered.keys.blocks);
   messages.load(broker::load_contents(std::move(recovered), messages.levels(), now_));
@@ -602,14 +604,14 @@ Result<RecoveredNode, IoError> recover(persist::Folder& folder, persist::Store& 
                                        const StorageSettings& settings, const Now& now,
                                        const RecoveryIdentity& identity) {
   std::vector<std::string> log;
-  bool has_damaged_copies = false;
+  bool has_damaged_replicas = false;
   for (bool is_first = true;; is_first = false) {
     Recovery recovery(folder, store, shards, settings, now, identity);
     if (persist::IoResult outcome = recovery.read(); !outcome) return std::move(outcome.error());
     // The store reports its own damage in each pass.
     for (std::string& line : recovery.take_log())
       if (is_first || std::ranges::count(log, line) == 0) log.push_back(std::move(line));
-    has_damaged_copies |= recovery.has_damaged_copies();
+    has_damaged_replicas |= recovery.has_damaged_replicas();
     if (is_first && recovery.needs_checkpoint()) {
       if (persist::IoResult outcome = recovery.move_wals_to_store(); !outcome) return std::move(outcome.error());
       continue;
@@ -619,7 +621,7 @@ Result<RecoveredNode, IoError> recover(persist::Folder& folder, persist::Store& 
     RecoveredNode recovered = recovery.result();
     // The last queues may have left no trace, not even of their declaration. This is not stored, because it would also
     // apply to every queue that is declared after this start.
-    if (has_damaged_copies)
+    if (has_damaged_replicas)
       for (RecoveredShard& shard : recovered.shards) shard.wal.damaged_through = kAllQueues;
     recovered.log = std::move(log);
     return recovered;

@@ -32,7 +32,7 @@ void add_to_batch(const StoreJob& job, persist::StoreBatch& batch) {
   }
   for (const QueueId queue : job.erased_queues) {
     batch.erases.push_back({StoreTable::queues, queue_meta_key(queue)});
-    batch.erases.push_back({StoreTable::queues, copy_state_key(queue)});
+    batch.erases.push_back({StoreTable::queues, replica_state_key(queue)});
   }
   for (const BodyId body : job.erased_bodies) batch.erases.push_back({StoreTable::bodies, body_key(body)});
   for (const BodyWrite& write : job.bodies) {
@@ -53,8 +53,8 @@ void add_to_batch(const StoreJob& job, persist::StoreBatch& batch) {
     value.append(write.keys);
     batch.puts.push_back({StoreTable::bodies, key_block_key(write.id), std::move(value)});
   }
-  for (const StoredCopyState& stored : job.copy_states)
-    batch.puts.push_back({StoreTable::queues, copy_state_key(stored.queue), encode(stored.state)});
+  for (const StoredReplicaState& stored : job.replica_states)
+    batch.puts.push_back({StoreTable::queues, replica_state_key(stored.queue), encode(stored.state)});
   for (const broker::ChunkMeta& meta : job.chunk_metas)
     batch.puts.push_back({StoreTable::chunks, chunk_key(meta.key), encode(meta)});
   for (const broker::QueueMeta& meta : job.queue_metas)

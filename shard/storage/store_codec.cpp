@@ -29,7 +29,7 @@ constexpr std::size_t kQueueKeyBytes = 8;
 constexpr std::size_t kChunkKeyBytes = 17;
 constexpr std::size_t kBodyKeyBytes = 9;
 constexpr std::size_t kKeyBlockKeyBytes = 17;
-constexpr char kCopyStateSuffix = 's';
+constexpr char kReplicaStateSuffix = 's';
 
 // Ids are ascending and unique.
 bool read_bodies(VarintReader& reader, broker::ChunkMeta& meta) {
@@ -84,10 +84,10 @@ std::string progress_key(std::uint32_t shard) {
   return key;
 }
 
-std::string copy_state_key(QueueId queue) { return queue_meta_key(queue) + kCopyStateSuffix; }
+std::string replica_state_key(QueueId queue) { return queue_meta_key(queue) + kReplicaStateSuffix; }
 
-bool is_copy_state_key(std::string_view key) {
-  return key.size() == kQueueKeyBytes + 1 && key.back() == kCopyStateSuffix;
+bool is_replica_state_key(std::string_view key) {
+  return key.size() == kQueueKeyBytes + 1 && key.back() == kReplicaStateSuffix;
 }
 
 std::string queue_meta_key(QueueId queue) {
@@ -150,9 +150,9 @@ ByteBuffer encode(const WalProgress& progress) {
   return value;
 }
 
-ByteBuffer encode(const broker::CopyState& state) {
+ByteBuffer encode(const broker::ReplicaState& state) {
   ByteBuffer value;
-  broker::append_copy_state(value, state);
+  broker::append_replica_state(value, state);
   return value;
 }
 
@@ -238,10 +238,10 @@ std::optional<WalProgress> decode_progress(std::string_view key, std::string_vie
   return progress;
 }
 
-std::optional<StoredCopyState> decode_copy_state(std::string_view key, std::string_view value) {
-  if (!is_copy_state_key(key)) return std::nullopt;
+std::optional<StoredReplicaState> decode_replica_state(std::string_view key, std::string_view value) {
+  if (!is_replica_state_key(key)) return std::nullopt;
   VarintReader reader(value);
-  const StoredCopyState stored{QueueId(load_big<std::uint64_t>(key.data())), broker::read_copy_state(reader)};
+  const StoredReplicaState stored{QueueId(load_big<std::uint64_t>(key.data())), broker::read_replica_state(reader)};
   if (!reader.ok() || !reader.at_end()) return std::nullopt;
   return stored;
 }

@@ -39,8 +39,8 @@ std::string checkpoint_key(std::uint32_t shard);
 std::string progress_key(std::uint32_t shard);
 std::string queue_meta_key(QueueId queue);
 // The key of a queue's replica state, which is stored in the queues table next to the queue's metadata.
-std::string copy_state_key(QueueId queue);
-bool is_copy_state_key(std::string_view key);
+std::string replica_state_key(QueueId queue);
+bool is_replica_state_key(std::string_view key);
 std::string chunk_key(const broker::ChunkKey& key);
 // Body keys are greater than all chunk keys.
 std::string body_key(BodyId body);
@@ -58,7 +58,7 @@ std::optional<std::uint64_t> decode_definitions_seq(std::string_view value);
 
 ByteBuffer encode(const Checkpoint& checkpoint);
 ByteBuffer encode(const WalProgress& progress);
-ByteBuffer encode(const broker::CopyState& state);
+ByteBuffer encode(const broker::ReplicaState& state);
 ByteBuffer encode_damage(QueueId damaged_through);
 ByteBuffer encode(const broker::QueueMeta& meta);
 ByteBuffer encode(const broker::ChunkMeta& meta);
@@ -67,7 +67,7 @@ SplicedBytes encode(const std::vector<broker::StoredMessage>& messages);
 // Each decode function returns nothing for bytes that the matching encoder cannot have produced.
 std::optional<Checkpoint> decode_checkpoint(std::string_view key, std::string_view value);
 std::optional<WalProgress> decode_progress(std::string_view key, std::string_view value);
-std::optional<StoredCopyState> decode_copy_state(std::string_view key, std::string_view value);
+std::optional<StoredReplicaState> decode_replica_state(std::string_view key, std::string_view value);
 std::optional<QueueId> decode_damage(std::string_view value);
 std::optional<broker::QueueMeta> decode_queue_meta(std::string_view key, std::string_view value);
 std::optional<broker::ChunkMeta> decode_chunk_meta(std::string_view key, std::string_view value);

@@ -34,9 +34,9 @@ struct WalProgress {
 };
 
 // The state of a replicated queue as of the checkpoint of its shard.
-struct StoredCopyState {
+struct StoredReplicaState {
   QueueId queue;
-  broker::CopyState state;
+  broker::ReplicaState state;
 };
 
 // A message body to store as a separate record, so that several chunks can share it.
@@ -70,7 +70,7 @@ struct StoreJob {
   std::vector<broker::DefinitionWrite> definitions;
   std::vector<Checkpoint> checkpoints;  // for one shard only, except during recovery
   std::vector<WalProgress> progress;    // for one shard only, except during recovery
-  std::vector<StoredCopyState> copy_states;
+  std::vector<StoredReplicaState> replica_states;
   // The repaired contents of damaged chunks, whose metadata stays unchanged. They refer to no shared body.
   std::vector<broker::ChunkWrite> rewrites;
   // Set only by recovery, after damage. A replicated queue with an id up to this one and no record on this disk may
@@ -83,8 +83,8 @@ struct StoreJob {
   bool empty() const {
     return writes.empty() && chunk_metas.empty() && erased_chunks.empty() && queue_metas.empty() &&
            erased_queues.empty() && definitions.empty() && checkpoints.empty() && bodies.empty() &&
-           erased_bodies.empty() && progress.empty() && copy_states.empty() && rewrites.empty() && !damaged_through &&
-           erased_key_blocks.empty() && key_blocks.empty();
+           erased_bodies.empty() && progress.empty() && replica_states.empty() && rewrites.empty() &&
+           !damaged_through && erased_key_blocks.empty() && key_blocks.empty();
   }
 };
 

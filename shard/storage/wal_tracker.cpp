@@ -81,7 +81,7 @@ std::optional<SplicedBytes> WalTracker::take_write() {
     widen(span, touched.first, touched.last);
     span.keys.cover(touched.keys);
   }
-  for (const auto& [queue, state] : records_.stamps()) current_ranges_[queue].copy = state;
+  for (const auto& [queue, state] : records_.stamps()) current_ranges_[queue].replica = state;
   std::size_t bytes = records_.bytes();
   for (const broker::WalRecordWriter::DirectRun& run : records_.direct_runs()) {
     direct_writes_.push_back({last_write_, next_lsn_, run});

@@ -32,8 +32,9 @@ using WriteNumber = std::uint64_t;
 struct SegmentRange {
   Position first = 0;  // 0: the segment contains no enqueue for this queue
   Position last = 0;
-  std::optional<broker::CopyState> copy = {};  // the replica state in the queue's last stamp record in the segment
-  broker::PositionRange keys = {};             // covers the deduplication keys that the segment adds or forgets
+  std::optional<broker::ReplicaState> replica =
+      {};                           // the replica state in the queue's last stamp record in the segment
+  broker::PositionRange keys = {};  // covers the deduplication keys that the segment adds or forgets
 };
 using SegmentRanges = FlatMap<QueueId, SegmentRange>;
 

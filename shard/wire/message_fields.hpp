@@ -365,9 +365,9 @@ void message_fields(Of<mirror::StampRequest> auto&, auto&) {}
 
 constexpr WireTag tag_of(const mirror::StampResponse&) { return WireTag::stamp_response; }
 void message_fields(Of<mirror::StampResponse> auto& item, auto& visit) {
-  visit.number(item.copy.stamp.epoch.value);
-  visit.number(item.copy.stamp.batch);
-  visit.choice(item.copy.trust, broker::Trust::damaged);
+  visit.number(item.replica.stamp.epoch.value);
+  visit.number(item.replica.stamp.batch);
+  visit.choice(item.replica.trust, broker::Trust::damaged);
   visit.flag(item.has_stopped_in_order);
   visit.number(item.known_end);
 }

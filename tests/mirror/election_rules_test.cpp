@@ -98,7 +98,7 @@ struct Elections : broker::session::testing::SessionFixture {
       upgrades.push_back({node.id, node.incarnation + 1, node.host, node.cluster_port, {}, kFeatureLevel});
     });
     for (const broker::NodeUp& upgrade : upgrades) REQUIRE(catalog.apply(upgrade).ok());
-    REQUIRE(catalog.feature_level() >= kRetainedCopies.level);
+    REQUIRE(catalog.feature_level() >= kRetainedReplicas.level);
   }
 
   // Calls check(case, decision) for every case, `elapsed_ms` after the beginning of the election and of all absences.
@@ -126,7 +126,7 @@ struct Elections : broker::session::testing::SessionFixture {
       if (peer.role == Role::former_mirror) queue.retained.edit().former_mirrors.push_back(peer.node);
       if (peer.presence == Presence::away) away.push_back(peer.node);
       if (!peer.has_answered()) continue;
-      answers[peer.node] = peer.role == Role::no_replica ? StampResponse{broker::kDroppedCopy}
+      answers[peer.node] = peer.role == Role::no_replica ? StampResponse{broker::kDroppedReplica}
                                                          : StampResponse{{{Epoch(2), peer.batch}, peer.trust}};
     }
     catalog.set_peers(broker::testing::unresponsive(away));

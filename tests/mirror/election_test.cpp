@@ -199,7 +199,7 @@ TEST_CASE_FIXTURE(ClassicCandidate,
   source.publish_all({"a", "b", "c"});
   StoredInSync in_sync;
   last_in_sync = &in_sync;
-  own.copy.trust = Trust::damaged;
+  own.replica.trust = Trust::damaged;
   StampResponse mirror = copy_at(9);
   mirror.known_end = 3;
   election.on(kSecond, mirror);
@@ -216,7 +216,7 @@ TEST_CASE_FIXTURE(ClassicCandidate,
   }
   SUBCASE("one has the last message, but may have restarted before it got the earlier ones") {
     mirror.known_end = 4;
-    mirror.copy.trust = Trust::unverified;
+    mirror.replica.trust = Trust::unverified;
     CHECK(answer(kThird, mirror) == Outcome::won_with_damage);
   }
   SUBCASE("the disk does not say which ones were in sync") {

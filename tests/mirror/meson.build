@@ -13,7 +13,7 @@ mirror_tests = files(
   'pair_test.cpp',
   'quorum_test.cpp',
   'replicator_test.cpp',
-  'retained_copies_test.cpp',
+  'retained_replicas_test.cpp',
   'two_mirrors_test.cpp',
   'verification_test.cpp',
 )

@@ -56,12 +56,12 @@ TEST_CASE("a mirror takes the stamp of its owner when it has caught up, and with
   MirroredQueue pair(false);
   pair.publish("a", 1);
   pair.deliver_to_mirror();
-  CHECK(pair.mirror->copy() == broker::CopyState{});
+  CHECK(pair.mirror->replica() == broker::ReplicaState{});
   pair.deliver_all();
-  CHECK(pair.mirror->copy() == broker::CopyState{{Epoch(1), 1}, broker::Trust::verified});
+  CHECK(pair.mirror->replica() == broker::ReplicaState{{Epoch(1), 1}, broker::Trust::verified});
   pair.publish("b", 2);
   pair.deliver_all();
-  CHECK(pair.mirror->copy() == broker::CopyState{{Epoch(1), 2}, broker::Trust::verified});
+  CHECK(pair.mirror->replica() == broker::ReplicaState{{Epoch(1), 2}, broker::Trust::verified});
 }
 
 TEST_CASE("a damaged mirror stays so until it has caught up again") {
@@ -70,9 +70,9 @@ TEST_CASE("a damaged mirror stays so until it has caught up again") {
   pair.mirror->mark_damaged(pair.mirror_wal);
   pair.publish("a", 1);
   pair.deliver_to_mirror();
-  CHECK(pair.mirror->copy().trust == broker::Trust::damaged);
+  CHECK(pair.mirror->replica().trust == broker::Trust::damaged);
   pair.deliver_all();
-  CHECK(pair.mirror->copy().trust == broker::Trust::verified);
+  CHECK(pair.mirror->replica().trust == broker::Trust::verified);
   CHECK(pair.has_same_messages());
 }
 

@@ -35,6 +35,6 @@ std::string definition_text(std::string_view key, std::string_view value, bool e
 bool print_value(persist::StoreTable table, std::string_view key, std::string_view value, std::size_t quote_max,
                  const Print& print);
 // The rest of a sentence about a queue.
-std::string copy_state_text(const broker::CopyState& state);
+std::string replica_state_text(const broker::ReplicaState& state);
 
 }  // namespace warren::logdump

@@ -184,8 +184,8 @@ bool print_meta(std::string_view key, std::string_view value, const Print& print
 }
 
 bool print_queue(std::string_view key, std::string_view value, const Print& print) {
-  if (const auto stored = shard::decode_copy_state(key, value)) {
-    print(fmt::format("queues: queue {} {}", stored->queue.value, copy_state_text(stored->state)));
+  if (const auto stored = shard::decode_replica_state(key, value)) {
+    print(fmt::format("queues: queue {} {}", stored->queue.value, replica_state_text(stored->state)));
     return true;
   }
   const auto meta = shard::decode_queue_meta(key, value);

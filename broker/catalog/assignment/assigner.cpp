@@ -68,9 +68,9 @@ NodeId successor_of_leaving_owner(const ReplicatedCatalog& catalog, const QueueD
 // loses its copy.
 void settle_move(const ReplicatedCatalog& catalog, QueueAssignment& assignment) {
   QueueMove& move = assignment.move;
-  const auto has_copy = [&](NodeId node) { return node == assignment.owner || contains(assignment.mirrors, node); };
-  if (!has_copy(move.to)) move = {};
-  if (!has_copy(move.from)) move.from = {};
+  const auto has_replica = [&](NodeId node) { return node == assignment.owner || contains(assignment.mirrors, node); };
+  if (!has_replica(move.to)) move = {};
+  if (!has_replica(move.from)) move.from = {};
   if (!move.to) return;
   if (move.to == assignment.owner) {
     // The destination may be a candidate, whose election needs the other copy. The source is in sync when that is over.
@@ -85,17 +85,17 @@ void settle_move(const ReplicatedCatalog& catalog, QueueAssignment& assignment) 
 
 // The catalog sees no messages, so it cannot know whether a node that loses its place has the last copy of one. A
 // member needs no such care: it leaves only when its owner proposes that.
-RetainedCopies retained_after(const ReplicatedCatalog& catalog, const QueueDefinition& queue,
-                              const QueueAssignment& next) {
-  RetainedCopies copies = *queue.retained;
-  if (catalog.feature_level() >= kRetainedCopies.level && queue.survives_restart() && !queue.has_members()) {
-    copies.former_mirrors.push_back(queue.owner);
-    std::ranges::copy(queue.mirrors, std::back_inserter(copies.former_mirrors));
+RetainedReplicas retained_after(const ReplicatedCatalog& catalog, const QueueDefinition& queue,
+                                const QueueAssignment& next) {
+  RetainedReplicas replicas = *queue.retained;
+  if (catalog.feature_level() >= kRetainedReplicas.level && queue.survives_restart() && !queue.has_members()) {
+    replicas.former_mirrors.push_back(queue.owner);
+    std::ranges::copy(queue.mirrors, std::back_inserter(replicas.former_mirrors));
   }
-  std::erase_if(copies.former_mirrors, [&](NodeId node) {
+  std::erase_if(replicas.former_mirrors, [&](NodeId node) {
     return node == next.owner || contains(next.mirrors, node) || catalog.node(node) == nullptr;
   });
-  return copies;
+  return replicas;
 }
 
 }  // namespace
@@ -198,8 +198,8 @@ void ReplicatedCatalog::Assigner::apply(QueueRecord& queue, QueueAssignment assi
   QueueDefinition& definition = queue.definition;
   if (!definition.has_members()) settle_move(catalog_, assignment);
   const bool is_same_move = std::exchange(definition.move, assignment.move) == assignment.move;
-  if (RetainedCopies copies = retained_after(catalog_, definition, assignment); copies != *definition.retained)
-    definition.retained.edit() = std::move(copies);
+  if (RetainedReplicas replicas = retained_after(catalog_, definition, assignment); replicas != *definition.retained)
+    definition.retained.edit() = std::move(replicas);
   if (definition.owner != assignment.owner) bump_epoch(queue, assignment.owner);
   if (definition.mirrors == assignment.mirrors && definition.in_sync == assignment.in_sync && is_same_move) return;
   if (definition.in_sync != assignment.in_sync) record_change(definition);
@@ -213,13 +213,14 @@ void ReplicatedCatalog::Assigner::apply(QueueRecord& queue, QueueAssignment assi
   ++definition.mirrors_version;
 }
 
-void ReplicatedCatalog::Assigner::set_retained(QueueRecord& queue, RetainedCopies copies) {
+void ReplicatedCatalog::Assigner::set_retained(QueueRecord& queue, RetainedReplicas replicas) {
   QueueDefinition& definition = queue.definition;
-  std::erase_if(copies.former_mirrors, [this](NodeId node) { return catalog_.node(node) == nullptr; });
-  std::erase_if(copies.unmerged, [this](const UnmergedCopy& copy) { return catalog_.node(copy.node) == nullptr; });
-  std::erase_if(copies.awaited, [this](NodeId node) { return catalog_.node(node) == nullptr; });
+  std::erase_if(replicas.former_mirrors, [this](NodeId node) { return catalog_.node(node) == nullptr; });
+  std::erase_if(replicas.unmerged,
+                [this](const UnmergedReplica& replica) { return catalog_.node(replica.node) == nullptr; });
+  std::erase_if(replicas.awaited, [this](NodeId node) { return catalog_.node(node) == nullptr; });
   definition.retained = {};
-  if (!copies.empty()) definition.retained.edit() = std::move(copies);
+  if (!replicas.empty()) definition.retained.edit() = std::move(replicas);
   ++definition.mirrors_version;
   changes_.push_back(MirrorsChanged{definition.ref.id, definition.mirrors, definition.in_sync, definition.syncing});
 }
@@ -232,13 +233,13 @@ void ReplicatedCatalog::Assigner::bump_epoch(QueueRecord& queue, NodeId to) {
   ++queue.definition.mirrors_version;
   // A member becomes the owner only after an election, which shows that it has every confirmed message.
   const bool is_unsynced = to != from && !contains(queue.definition.in_sync, to) && !queue.definition.has_members();
-  const bool had_no_copy = !queue.definition.mirrored_by(to) || contains(queue.definition.group->joining, to);
-  const bool has_lost_all_copies = to != from && had_no_copy && catalog_.node(from) == nullptr;
+  const bool had_no_replica = !queue.definition.mirrored_by(to) || contains(queue.definition.group->joining, to);
+  const bool has_lost_all_replicas = to != from && had_no_replica && catalog_.node(from) == nullptr;
   changes_.push_back(OwnerChanged{.queue = queue.definition.ref.id,
                                   .from = from,
                                   .to = to,
                                   .is_unsynced = is_unsynced,
-                                  .has_lost_all_copies = has_lost_all_copies});
+                                  .has_lost_all_replicas = has_lost_all_replicas});
 }
 
 void ReplicatedCatalog::Assigner::concede(QueueRecord& queue, NodeId to) {
@@ -247,10 +248,10 @@ void ReplicatedCatalog::Assigner::concede(QueueRecord& queue, NodeId to) {
   // queue has mirrors.
   const bool is_mirror = queue.definition.mirrored_by(to);
   const bool is_kept = queue.definition.retained->has(to) || !queue.definition.mirrors.empty();
-  const bool may_have_copy = is_mirror || (!queue.definition.has_members() && is_kept);
+  const bool may_have_replica = is_mirror || (!queue.definition.has_members() && is_kept);
   // The winner may have dropped its copy since its answer, even if it is a mirror again by now.
   const bool is_outdated = queue.definition.unmirrored_epoch == queue.definition.ref.epoch;
-  if (!may_have_copy || is_outdated || contains(queue.definition.group->joining, to) || !catalog_.node_running(to) ||
+  if (!may_have_replica || is_outdated || contains(queue.definition.group->joining, to) || !catalog_.node_running(to) ||
       catalog_.node(to)->leaving != NodeExit::none)
     return bump_epoch(queue, from);
   MemberRoles roles(queue.definition);
@@ -312,7 +313,7 @@ bool ReplicatedCatalog::Assigner::remove_node_from_some(NodeId node, NodeExit re
   return true;
 }
 
-bool ReplicatedCatalog::Assigner::release_some_copies(NodeId node) {
+bool ReplicatedCatalog::Assigner::release_some_replicas(NodeId node) {
   if (catalog_.feature_level() < kGradualRemovals.level) return false;
   const auto retains = [&](const QueueRecord& queue) {
     return contains(queue.definition.retained->former_mirrors, node);
@@ -321,9 +322,9 @@ bool ReplicatedCatalog::Assigner::release_some_copies(NodeId node) {
   if (part.size() <= limits::kReassignedPerCommandMax) return false;
   part.pop_back();
   for (QueueRecord* queue : part) {
-    RetainedCopies copies = *queue->definition.retained;
-    std::erase(copies.former_mirrors, node);
-    set_retained(*queue, std::move(copies));
+    RetainedReplicas replicas = *queue->definition.retained;
+    std::erase(replicas.former_mirrors, node);
+    set_retained(*queue, std::move(replicas));
   }
   return true;
 }

@@ -30,7 +30,7 @@ class ReplicatedCatalog::Assigner {
   // classic queue ends here if it is complete or impossible.
   void apply(QueueRecord& queue, QueueAssignment assignment);
   // Sets the retained copies, without those on nodes that have been removed, and reports the change.
-  void set_retained(QueueRecord& queue, RetainedCopies copies);
+  void set_retained(QueueRecord& queue, RetainedReplicas replicas);
   // The owner has found a better copy than its own on this node, which becomes the owner (docs/internals/election.md).
   // If that node cannot take over any more, the owner gets a new epoch instead, and so holds another election.
   void concede(QueueRecord& queue, NodeId to);
@@ -48,7 +48,7 @@ class ReplicatedCatalog::Assigner {
   // The node is being removed, so queues no longer count on the replicas that it has retained. Updates as many queues
   // as one command may change, and returns true. Returns false without any change if the rest is small enough for
   // remove_node(), or if the cluster lacks kGradualRemovals. Requires: the node is not running.
-  bool release_some_copies(NodeId node);
+  bool release_some_replicas(NodeId node);
   // A forced recovery is about to mark these nodes as down, one after another. None of them may take over a queue from
   // another one meanwhile: if they continue on their own side of a netsplit, only the real owner is sure to have all
   // messages of its epoch. So they first stop being mirrors of each other's classic queues.

@@ -25,14 +25,15 @@ void check_mirrors(const ReplicatedCatalog& catalog, const QueueDefinition& queu
                  "the mirrors of a classic queue run while its owner does");
   }
   for (const NodeId node : queue.retained->former_mirrors)
-    WARREN_CHECK(!queue.has_copy_on(node) && std::ranges::count(queue.retained->former_mirrors, node) == 1,
+    WARREN_CHECK(!queue.has_replica_on(node) && std::ranges::count(queue.retained->former_mirrors, node) == 1,
                  "a former mirror has no other place");
   WARREN_CHECK(is_subset(queue.in_sync, queue.mirrors), "the in-sync set consists of mirrors");
   WARREN_CHECK(queue.mirrors.empty() || queue.mirrors_version != 0, "a list of mirrors has a version");
   WARREN_CHECK(!queue.syncing || queue.in_sync.size() < queue.mirrors.size(), "a request to sync ends with its work");
   const QueueMove& move = queue.move;
-  WARREN_CHECK(move.to ? queue.has_copy_on(move.to) : move == QueueMove{}, "a move has a destination with a copy");
-  WARREN_CHECK(!move.from || (move.from != move.to && queue.has_copy_on(move.from)), "a move begins at another copy");
+  WARREN_CHECK(move.to ? queue.has_replica_on(move.to) : move == QueueMove{}, "a move has a destination with a copy");
+  WARREN_CHECK(!move.from || (move.from != move.to && queue.has_replica_on(move.from)),
+               "a move begins at another copy");
 }
 
 void check_members(const QueueDefinition& queue) {
@@ -42,10 +43,10 @@ void check_members(const QueueDefinition& queue) {
   WARREN_CHECK(is_subset(group.joining, queue.mirrors), "a joining node is a mirror");
   for (const NodeId node : group.joining) WARREN_CHECK(!contains(queue.in_sync, node), "only a member is in sync");
   WARREN_CHECK(group.vacant_seats == 0 || !queue.mirrors.empty(), "the only copy needs no majority");
-  std::vector<NodeId> copies = queue.mirrors;
-  copies.push_back(queue.owner);
-  WARREN_CHECK(is_subset(group.leaving, copies), "a leaving node has a copy");
-  WARREN_CHECK(group.leaving.size() < copies.size(), "one copy of a queue stays");
+  std::vector<NodeId> replicas = queue.mirrors;
+  replicas.push_back(queue.owner);
+  WARREN_CHECK(is_subset(group.leaving, replicas), "a leaving node has a copy");
+  WARREN_CHECK(group.leaving.size() < replicas.size(), "one copy of a queue stays");
 }
 
 void check_partitions(const ReplicatedCatalog& catalog, const QueueDefinition& first) {

@@ -50,7 +50,7 @@ std::string_view lost_protection(const ReplicatedCatalog& catalog, const QueueDe
 // it the only member, which wins at once. The catalog does not see elections, but a restart empties the in-sync set,
 // and only a winner fills it again. Without any mirror, the better copy can only be a retained one, or on a node that
 // is down.
-bool may_await_better_copy(const ReplicatedCatalog& catalog, const QueueDefinition& queue) {
+bool may_await_better_replica(const ReplicatedCatalog& catalog, const QueueDefinition& queue) {
   if (queue.has_members() || queue.ref.epoch == kFirstEpoch || !queue.in_sync.empty()) return false;
   bool is_any_down = false;
   catalog.for_each_node([&](const NodeDefinition& node) {
@@ -96,7 +96,7 @@ CheckError check_convertible(const ReplicatedCatalog& catalog, const QueueDefini
   if (may_have_no_winner) return refusal("not all of its members are in sync; wait for them, or remove them");
   if (catalog.feature_level() < kGuardedConversions.level) return {};
   for_each_partition(catalog, queue,
-                     [&](const QueueDefinition& one) { may_have_no_winner |= may_await_better_copy(catalog, one); });
+                     [&](const QueueDefinition& one) { may_have_no_winner |= may_await_better_replica(catalog, one); });
   if (may_have_no_winner)
     return refusal(
         "none of its mirrors is in sync, and another node may hold a more recent replica; wait for a mirror to sync");
@@ -118,16 +118,16 @@ CheckError ReplicatedCatalog::MemberCommands::execute(const SetMember& command) 
     roles.invite(node);
   } else if (command.is_member) {
     const bool may_join = catalog_.node_running(node) && catalog_.node(node)->kind != NodeKind::witness;
-    if (!definition.has_copy_on(node) && !may_join)
+    if (!definition.has_replica_on(node) && !may_join)
       return precondition_failed("a new member of " + phrase + " must be a running node that is not a witness");
     if (may_join && catalog_.node(node)->decommissioning)
       return precondition_failed("node '" + catalog_.node(node)->name + "' is being decommissioned");
-    if (!definition.has_copy_on(node)) roles.invite(node);
+    if (!definition.has_replica_on(node)) roles.invite(node);
     // These two take a request to leave back.
     std::erase(roles.group.leaving, node);
     if (roles.assignment.move.from == node) roles.assignment.move.from = {};
     roles.set_wanted_size(std::max(wanted_members(definition), roles.planned_size()));
-  } else if (definition.has_copy_on(node)) {
+  } else if (definition.has_replica_on(node)) {
     if (!roles.dismiss(node)) return precondition_failed("that node is the last member of " + phrase);
     roles.set_wanted_size(std::min(wanted_members(definition), roles.planned_size()));
   }

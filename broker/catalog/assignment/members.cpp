@@ -24,7 +24,7 @@ bool is_good_owner(const ReplicatedCatalog& catalog, const MemberGroup& group, N
          catalog.node(node)->health == NodeHealth::healthy;
 }
 
-bool may_keep_copies(const NodeDefinition& node) { return node.kind != NodeKind::witness && !node.decommissioning; }
+bool may_keep_replicas(const NodeDefinition& node) { return node.kind != NodeKind::witness && !node.decommissioning; }
 
 template <class Wanted>
 NodeId first_node(const std::vector<NodeId>& nodes, const Wanted& wanted) {
@@ -42,7 +42,7 @@ std::size_t initial_size_of(const ReplicatedCatalog& catalog, const QueueDefinit
     return std::min(static_cast<std::size_t>(size), limits::kNodesMax);
   if (queue.group->wanted_size != 0 || !is_stream) return wanted_members(queue);
   std::size_t nodes = 0;
-  catalog.for_each_node([&](const NodeDefinition& node) { nodes += may_keep_copies(node); });
+  catalog.for_each_node([&](const NodeDefinition& node) { nodes += may_keep_replicas(node); });
   return std::max(nodes, kDefaultGroupSize);
 }
 
@@ -73,10 +73,10 @@ bool has_majority(const Catalog& catalog, const QueueDefinition& queue) {
 bool are_members_suspended(const ReplicatedCatalog& catalog) { return catalog.counters().generations.suspends_members; }
 
 std::vector<NodeId> further_members(const ReplicatedCatalog& catalog, const QueueDefinition& queue,
-                                    const std::vector<NodeId>& copies) {
+                                    const std::vector<NodeId>& replicas) {
   std::vector<NodeId> nodes;
   catalog.for_each_node([&](const NodeDefinition& node) {
-    if (may_keep_copies(node) && !contains(copies, node.id)) nodes.push_back(node.id);
+    if (may_keep_replicas(node) && !contains(replicas, node.id)) nodes.push_back(node.id);
   });
   nodes = preferred_order(queue.ref.id, std::move(nodes));
   const auto drawbacks = [&](NodeId node) {
@@ -84,8 +84,9 @@ std::vector<NodeId> further_members(const ReplicatedCatalog& catalog, const Queu
   };
   std::ranges::stable_sort(nodes, {}, drawbacks);
   const auto available = std::ranges::equal_range(nodes, std::pair(false, false), {}, drawbacks);
-  order_by_zones(catalog, copies.front(), std::span(copies).subspan(1), std::span(available.begin(), available.end()));
-  nodes.resize(std::min(nodes.size(), std::max(initial_size_of(catalog, queue), copies.size()) - copies.size()));
+  order_by_zones(catalog, replicas.front(), std::span(replicas).subspan(1),
+                 std::span(available.begin(), available.end()));
+  nodes.resize(std::min(nodes.size(), std::max(initial_size_of(catalog, queue), replicas.size()) - replicas.size()));
   return nodes;
 }
 

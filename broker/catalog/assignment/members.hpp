@@ -49,10 +49,10 @@ bool are_members_suspended(const ReplicatedCatalog& catalog);
 
 // Chooses the members of a new queue, and sets its owner, mirrors, in-sync set and wanted number of members.
 void choose_members(const ReplicatedCatalog& catalog, QueueDefinition& queue);
-// Returns the nodes that a queue with these `copies` lacks for its initial size: running ones first, and among
-// them those of other zones. Requires: `copies` begins with the owner.
+// Returns the nodes that a queue with these `replicas` lacks for its initial size: running ones first, and among
+// them those of other zones. Requires: `replicas` begins with the owner.
 std::vector<NodeId> further_members(const ReplicatedCatalog& catalog, const QueueDefinition& queue,
-                                    const std::vector<NodeId>& copies);
+                                    const std::vector<NodeId>& replicas);
 // Returns an in-sync mirror whose node is healthy and is not about to stop, drain or leave the queue; or none. Also for
 // classic queues.
 NodeId healthy_successor(const ReplicatedCatalog& catalog, const QueueDefinition& queue);

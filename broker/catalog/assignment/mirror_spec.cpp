@@ -36,8 +36,8 @@ MirrorSpec mirror_spec(const ReplicatedCatalog& catalog, const EffectivePolicy* 
   if (mode.empty()) return {};
   const amqp::Value* params = policy->settings.find(kMirrorParamsKey);
   if (mode == "nodes") return {MirrorSpec::Mode::nodes, 1, members(catalog, params)};
-  const std::int64_t copies = params == nullptr ? 1 : amqp::as_integer(*params).value_or(1);
-  return {MirrorSpec::Mode::exactly, static_cast<std::size_t>(std::max<std::int64_t>(copies, 1)), {}};
+  const std::int64_t replicas = params == nullptr ? 1 : amqp::as_integer(*params).value_or(1);
+  return {MirrorSpec::Mode::exactly, static_cast<std::size_t>(std::max<std::int64_t>(replicas, 1)), {}};
 }
 
 bool allows_unsynced_owner(const EffectivePolicy* policy, bool orderly) {

@@ -25,16 +25,16 @@ CheckError ReplicatedCatalog::MoveCommands::execute(const MoveQueue& command) {
 }
 
 void ReplicatedCatalog::MoveCommands::begin(QueueRecord& queue, const QueueMove& move) {
-  const bool adds_copy = move.to && !queue.definition.has_copy_on(move.to);
+  const bool adds_replica = move.to && !queue.definition.has_replica_on(move.to);
   if (queue.definition.has_members()) {
     MemberRoles roles(queue.definition);
     roles.assignment.move = move;
-    if (adds_copy) roles.invite(move.to);
+    if (adds_replica) roles.invite(move.to);
     return MemberCommands(catalog_, changes_).apply(queue, std::move(roles));
   }
   QueueAssignment assignment = assignment_of(queue.definition);
   assignment.move = move;
-  if (adds_copy) assignment.mirrors.push_back(move.to);
+  if (adds_replica) assignment.mirrors.push_back(move.to);
   Assigner(catalog_, changes_).apply(queue, std::move(assignment));
 }
 

@@ -31,18 +31,18 @@ std::string obstacle_of_destination(const ReplicatedCatalog& catalog, const Queu
   if (node->health != NodeHealth::healthy) return subject + " is not healthy";
   if (to == queue.owner) return subject + " already owns it";
   if (contains(queue.group->leaving, to)) return subject + " is being removed from the queue's members";
-  if (!queue.has_copy_on(to) && has_fixed_nodes(catalog, queue)) return "its policy does not name " + subject;
+  if (!queue.has_replica_on(to) && has_fixed_nodes(catalog, queue)) return "its policy does not name " + subject;
   return {};
 }
 
 std::string obstacle_of_roles(const ReplicatedCatalog& catalog, const QueueDefinition& queue, const QueueMove& move) {
-  const bool adds_copy = move.to && !queue.has_copy_on(move.to);
-  if (move.from && (move.from == move.to || !queue.has_copy_on(move.from)))
+  const bool adds_replica = move.to && !queue.has_replica_on(move.to);
+  if (move.from && (move.from == move.to || !queue.has_replica_on(move.from)))
     return "the source node must hold a replica and differ from the destination";
-  if (move.to ? !adds_copy && !move.takes_over : move.takes_over) return "the move has no effect on its destination";
+  if (move.to ? !adds_replica && !move.takes_over : move.takes_over) return "the move has no effect on its destination";
   if (!queue.has_members())
-    return adds_copy == static_cast<bool>(move.from) ? "" : "its policy determines the number of replicas";
-  if (adds_copy || !move.from) return {};
+    return adds_replica == static_cast<bool>(move.from) ? "" : "its policy determines the number of replicas";
+  if (adds_replica || !move.from) return {};
   const NodeDefinition* source = catalog.node(move.from);
   if (source == nullptr || !source->decommissioning) return "it would lose a member";
   return MemberRoles(queue).dismiss(move.from) ? "" : "it would lose its last member";
@@ -65,13 +65,13 @@ CheckError check_move(const ReplicatedCatalog& catalog, const QueueDefinition& q
 }
 
 bool may_have_lost_messages(const QueueDefinition& queue, NodeId node) {
-  const UnmergedCopy* copy = queue.retained->find_unmerged(node);
-  return (copy != nullptr && !copy->stamp) || contains(queue.retained->awaited, node);
+  const UnmergedReplica* replica = queue.retained->find_unmerged(node);
+  return (replica != nullptr && !replica->stamp) || contains(queue.retained->awaited, node);
 }
 
 bool needs_node(const ReplicatedCatalog& catalog, const QueueDefinition& queue, NodeId node) {
   if (may_have_lost_messages(queue, node)) return true;
-  if (queue.exclusive() || !queue.has_copy_on(node)) return false;
+  if (queue.exclusive() || !queue.has_replica_on(node)) return false;
   if (queue.has_members()) return true;
   // The messages of a transient queue are gone with the process of its owner.
   if (queue.owner == node) return queue.durable || catalog.node_running(node);

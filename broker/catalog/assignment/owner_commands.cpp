@@ -39,7 +39,7 @@ ReplicatedCatalog::ApplyResult ReplicatedCatalog::execute(const SetRetained& com
   CatalogChanges applied;
   QueueRecord* queue = topology_.queue(command.queue.id);
   if (queue != nullptr && queue->definition.mirrors_version == command.mirrors_version)
-    Assigner(*this, applied.changes).set_retained(*queue, command.copies);
+    Assigner(*this, applied.changes).set_retained(*queue, command.replicas);
   return applied;
 }
 
@@ -58,10 +58,10 @@ ReplicatedCatalog::ApplyResult ReplicatedCatalog::execute(const TransferOwner& c
   // The former owner of a classic queue stays in sync: the new owner confirms nothing without it.
   QueueAssignment assignment = assignment_of(definition);
   // The former owner may be down, for example below kLateFailovers. Only a member stays then.
-  const bool keeps_copy = definition.has_members() || node_running(definition.owner);
+  const bool keeps_replica = definition.has_members() || node_running(definition.owner);
   for (std::vector<NodeId>* nodes : {&assignment.mirrors, &assignment.in_sync}) {
     std::erase(*nodes, command.to);
-    if (keeps_copy) nodes->push_back(assignment.owner);
+    if (keeps_replica) nodes->push_back(assignment.owner);
   }
   // A member may lose its election. The former owner is in sync again when it has won, which a conversion relies on.
   if (definition.has_members()) std::erase(assignment.in_sync, assignment.owner);

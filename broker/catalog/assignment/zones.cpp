@@ -12,18 +12,18 @@ namespace warren::broker {
 void order_by_zones(const ReplicatedCatalog& catalog, NodeId owner, std::span<const NodeId> mirrors,
                     std::span<NodeId> candidates) {
   if (std::ranges::all_of(candidates, [&](NodeId node) { return catalog.node(node)->zone.empty(); })) return;
-  std::map<std::string_view, std::size_t> copies;  // by zone
-  const auto count_copy = [&](NodeId id) {
+  std::map<std::string_view, std::size_t> replicas;  // by zone
+  const auto count_replica = [&](NodeId id) {
     const NodeDefinition* node = catalog.node(id);
-    if (node != nullptr && !node->zone.empty()) ++copies[node->zone];
+    if (node != nullptr && !node->zone.empty()) ++replicas[node->zone];
   };
-  count_copy(owner);
-  std::ranges::for_each(mirrors, count_copy);
+  count_replica(owner);
+  std::ranges::for_each(mirrors, count_replica);
   for (auto next = candidates.begin(); next != candidates.end(); ++next) {
     const auto best = std::ranges::min_element(next, candidates.end(), {},
-                                               [&](NodeId node) { return copies[catalog.node(node)->zone]; });
+                                               [&](NodeId node) { return replicas[catalog.node(node)->zone]; });
     std::rotate(next, best, best + 1);
-    if (*next != owner && !contains(mirrors, *next)) count_copy(*next);
+    if (*next != owner && !contains(mirrors, *next)) count_replica(*next);
   }
 }
 

@@ -237,7 +237,7 @@ void fields(IsCommand<SetRetained> auto& command, auto& visit) {
   visit.number(1, command.queue.id.value);
   visit.number(2, command.queue.epoch.value);
   visit.number(3, command.mirrors_version);
-  retained_fields(4, command.copies, visit);
+  retained_fields(4, command.replicas, visit);
 }
 
 void fields(IsCommand<SetNodeHealth> auto& command, auto& visit) {

@@ -158,8 +158,8 @@ void fields(IsOne<MemberGroup> auto& group, Visitor& visit) {
 }
 
 template <class Visitor>
-void fields(IsOne<RetainedCopies> auto& copies, Visitor& visit) {
-  retained_fields(46, copies, visit);
+void fields(IsOne<RetainedReplicas> auto& replicas, Visitor& visit) {
+  retained_fields(46, replicas, visit);
 }
 
 template <class Visitor>
@@ -248,7 +248,7 @@ void fields(IsOne<RebalanceScope> auto& scope, Visitor& visit) {
   optional_type_field(1, scope.type, visit);
   visit.text(2, scope.vhost_pattern);
   visit.text(3, scope.queue_pattern);
-  visit.flag(4, scope.keeps_copies);
+  visit.flag(4, scope.keeps_replicas);
 }
 
 template <class Visitor>

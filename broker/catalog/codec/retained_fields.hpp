@@ -1,4 +1,4 @@
-// The stored form of RetainedCopies, which queue records and the command SetRetained share.
+// The stored form of RetainedReplicas, which queue records and the command SetRetained share.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@
 namespace warren::broker {
 
 // An unmerged replica or, without gaps, an awaited one. Version 0.5.0 kept both in one list, the awaited ones last.
-struct ProtectedCopyRecord {
+struct ProtectedReplicaRecord {
   NodeId node;
   Epoch stamp_epoch = {};  // zero: no stamp
   std::uint64_t stamp_batch = 0;
@@ -23,35 +23,35 @@ struct ProtectedCopyRecord {
     visit.number(1, self.node.value);
     visit.number(2, self.stamp_epoch.value);
     visit.number(3, self.stamp_batch);
-    visit.numbers(4, self.gaps, 2 * UnmergedCopy::kGapsMax);
+    visit.numbers(4, self.gaps, 2 * UnmergedReplica::kGapsMax);
   }
 };
 
 // Writes the fields `first` and `first + 1`.
-inline void retained_fields(FieldNumber first, const RetainedCopies& copies, NumberedWriter& visit) {
-  visit.numbers(first, copies.former_mirrors, limits::kNodesMax);
-  std::vector<ProtectedCopyRecord> records;
-  for (const UnmergedCopy& copy : copies.unmerged) {
-    const UnmergedCopy::WinnerStamp stamp = copy.stamp.value_or(UnmergedCopy::WinnerStamp{});
-    records.push_back({copy.node, stamp.epoch, stamp.batch, copy.gaps});
+inline void retained_fields(FieldNumber first, const RetainedReplicas& replicas, NumberedWriter& visit) {
+  visit.numbers(first, replicas.former_mirrors, limits::kNodesMax);
+  std::vector<ProtectedReplicaRecord> records;
+  for (const UnmergedReplica& replica : replicas.unmerged) {
+    const UnmergedReplica::WinnerStamp stamp = replica.stamp.value_or(UnmergedReplica::WinnerStamp{});
+    records.push_back({replica.node, stamp.epoch, stamp.batch, replica.gaps});
   }
-  for (const NodeId node : copies.awaited) records.push_back({node});
+  for (const NodeId node : replicas.awaited) records.push_back({node});
   visit.records(static_cast<FieldNumber>(first + 1), records, limits::kNodesMax);
 }
 
-// Reads the fields `first` and `first + 1`. Requires: `copies` is empty.
-inline void retained_fields(FieldNumber first, RetainedCopies& copies, NumberedReader& visit) {
-  visit.numbers(first, copies.former_mirrors, limits::kNodesMax);
-  std::vector<ProtectedCopyRecord> records;
+// Reads the fields `first` and `first + 1`. Requires: `replicas` is empty.
+inline void retained_fields(FieldNumber first, RetainedReplicas& replicas, NumberedReader& visit) {
+  visit.numbers(first, replicas.former_mirrors, limits::kNodesMax);
+  std::vector<ProtectedReplicaRecord> records;
   visit.records(static_cast<FieldNumber>(first + 1), records, limits::kNodesMax);
-  for (ProtectedCopyRecord& record : records) {
+  for (ProtectedReplicaRecord& record : records) {
     if (record.gaps.empty()) {
-      copies.awaited.push_back(record.node);
+      replicas.awaited.push_back(record.node);
       continue;
     }
-    UnmergedCopy copy{record.node, {}, std::move(record.gaps)};
-    if (record.stamp_epoch) copy.stamp = {record.stamp_epoch, record.stamp_batch};
-    copies.unmerged.push_back(std::move(copy));
+    UnmergedReplica replica{record.node, {}, std::move(record.gaps)};
+    if (record.stamp_epoch) replica.stamp = {record.stamp_epoch, record.stamp_batch};
+    replicas.unmerged.push_back(std::move(replica));
   }
 }
 

@@ -27,7 +27,7 @@ StoredMessage to_stored_message(const QueuedMessage& queued, const Now& now) {
 QueueContents load_contents(RecoveredQueue recovered, std::size_t levels, const Now& now) {
   QueueContents contents;
   contents.next_position = recovered.meta.next_position;
-  contents.copy = recovered.copy;
+  contents.replica = recovered.replica;
   contents.arrivals = std::move(recovered.meta.arrivals);
   contents.storage = std::make_unique<QueueStorage>();
   QueueStorage& storage = *contents.storage;
@@ -81,7 +81,7 @@ void check_keys(QueueContents& contents, Epoch contested) {
   const PositionSet messages = PositionSet::from_ranges(std::move(ranges));
   keys->keep_only_for(messages);
   // A replica with a later stamp has passed this point before, or has caught up with one that has.
-  if (!contested || contents.copy.stamp.epoch > contested) return;
+  if (!contested || contents.replica.stamp.epoch > contested) return;
   const PositionSet doubtful =
       messages.below(first_position(Epoch(contested.value + 1))).without(messages.below(contents.replicated_end));
   for (const PositionRange& range : doubtful.ranges()) keys->forget(range);

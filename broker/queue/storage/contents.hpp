@@ -49,7 +49,7 @@ struct QueueContents {
   Position next_position = 1;                // all positions in use are lower
   std::vector<QueuedMessage> messages = {};  // all messages that are not in a stored chunk, sorted by position
   // How recent this replica is; only mirrors and the queue's host maintain it.
-  CopyState copy = {};
+  ReplicaState replica = {};
   ArrivalTimes arrivals = {};  // maintained only by FIFO queues and mirrors
   // Every message below this position is known to be on enough replicas to be confirmed.
   Position replicated_end = 0;

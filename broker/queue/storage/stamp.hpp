@@ -33,25 +33,25 @@ enum class Trust : std::uint8_t {
   damaged,
 };
 
-struct CopyState {
+struct ReplicaState {
   Stamp stamp = {};
   Trust trust = Trust::unverified;
-  friend constexpr bool operator==(const CopyState&, const CopyState&) = default;
+  friend constexpr bool operator==(const ReplicaState&, const ReplicaState&) = default;
 };
 
 // The state of a replica whose messages were dropped. The replica may have acknowledged batches, so it counts as
 // damaged, not as merely out of date.
-inline constexpr CopyState kDroppedCopy{{}, Trust::damaged};
+inline constexpr ReplicaState kDroppedReplica{{}, Trust::damaged};
 
 // Appends the on-disk form of a replica's state: epoch, batch, and one octet that says whether the replica is damaged.
-inline void append_copy_state(ByteBuffer& out, const CopyState& state) {
+inline void append_replica_state(ByteBuffer& out, const ReplicaState& state) {
   append_varint(out, state.stamp.epoch.value);
   append_varint(out, state.stamp.batch);
   *out.extend(1) = state.trust == Trust::damaged ? 1 : 0;
 }
 
 // Decodes a replica's state from disk, so the result is never Trust::verified. The caller must check reader.ok().
-inline CopyState read_copy_state(VarintReader& reader) {
+inline ReplicaState read_replica_state(VarintReader& reader) {
   const Stamp stamp{Epoch(reader.varint()), reader.varint()};
   return {stamp, reader.octet() == 0 ? Trust::unverified : Trust::damaged};
 }

@@ -147,7 +147,7 @@ struct RecoveredQueue {
   QueueMeta meta;
   std::vector<ChunkMeta> chunks = {};        // ascending by level and first position
   std::vector<StoredMessage> messages = {};  // the messages that are in no chunk, sorted by position
-  CopyState copy = {};                       // how recent this replica is; never Trust::verified
+  ReplicaState replica = {};                 // how recent this replica is; never Trust::verified
   RecoveredKeys keys = {};
 };
 

@@ -16,7 +16,7 @@
 //  12 offsets        size, the OffsetMap of a stream or its last run
 //  14 clock          a ClockReading: the time of the queue's deadlines, and that of the wall clock (only on disk)
 //  15 consumer_nodes their number, and the id of each (only for other nodes)
-//  16 stamp          a CopyState, which covers the queue's records before it (only on disk)
+//  16 stamp          a ReplicaState, which covers the queue's records before it (only on disk)
 //  17 enqueue_same_body  as enqueue_same, and then the head of a message that has only its body in common with the
 //                    earlier one (only on disk)
 //  18 enqueue_earlier  deadline as above, distance in log offsets from this record's tag back to an enqueue's message
@@ -174,7 +174,7 @@ class WalRecordWriter {
   // The number of messages that were enqueued since the last begin(), including those that bypassed the WAL.
   std::uint64_t enqueue_count() const { return enqueue_count_; }
   // The stamp records since the last begin(), in order.
-  const std::vector<std::pair<QueueId, CopyState>>& stamps() const { return stamps_; }
+  const std::vector<std::pair<QueueId, ReplicaState>>& stamps() const { return stamps_; }
   // Whether the current batch must be fsynced before the store erases more messages: it contains the replacement of a
   // chunk, or forgets the deduplication keys of such messages.
   bool must_precede_store() const { return must_precede_store_; }
@@ -203,7 +203,7 @@ class WalRecordWriter {
   // of the level at first..last that stays in the queue.
   void chunk_dropped(QueueId queue, Level level, Position first, Position last);
   void clock(QueueId queue, ClockReading reading);
-  void stamp(QueueId queue, const CopyState& state);
+  void stamp(QueueId queue, const ReplicaState& state);
   void definition(std::string_view key, std::string_view value, bool erased);
   void senders(QueueId queue, const SenderTable& table);
   void consumer_nodes(QueueId queue, std::span<const NodeId> nodes);
@@ -254,7 +254,7 @@ class WalRecordWriter {
   std::vector<ReferredMessage> referred_;
   ByteBuffer encoded_keys_;  // reused by keys()
   std::vector<DirectRun> direct_runs_;
-  std::vector<std::pair<QueueId, CopyState>> stamps_;
+  std::vector<std::pair<QueueId, ReplicaState>> stamps_;
   std::uint64_t enqueue_count_ = 0;
   bool must_precede_store_ = false;
   std::size_t direct_after_bytes_ = kNeverDirect;
@@ -295,7 +295,7 @@ struct WalRecord {
   Level level = 0;
   WallMs deadline = kNever;
   ClockReading clock;
-  CopyState copy;                 // set in stamp records
+  ReplicaState replica;           // set in stamp records
   RecordedMessage message;        // valid if has_message()
   bool is_earlier_found = false;  // for enqueue_earlier: whether EarlierMessages::find() found the message
   bool erased = false;

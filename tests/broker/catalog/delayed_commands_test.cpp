@@ -40,7 +40,7 @@ TEST_CASE_FIXTURE(DelayedCatalog, "a delayed exchange gets a new owner when its 
   apply(NodeDown{NodeId(1), 1});
   const std::vector<Change> changes = apply(RemoveNode{NodeId(1)});
   CHECK(held().owner == NodeId(2));
-  CHECK(std::get<OwnerChanged>(changes.front()).has_lost_all_copies);
+  CHECK(std::get<OwnerChanged>(changes.front()).has_lost_all_replicas);
 }
 
 }  // namespace

@@ -143,7 +143,7 @@ TEST_CASE("a wiped node replaces the member of its name before it joins") {
     CHECK(request_in<JoinRequest>(fixture.respond(replace, encode(RejoinResponse{}))).name == "n1");
   }
   SUBCASE("it held one") {
-    const RejoinResponse refusal{.error = "no", .needs_data = true, .only_copies = "'q' in vhost '/'"};
+    const RejoinResponse refusal{.error = "no", .needs_data = true, .only_replicas = "'q' in vhost '/'"};
     CHECK(error_in(fixture.respond(replace, encode(refusal))).find("only replica of 'q'") != std::string::npos);
   }
 }

@@ -14,30 +14,32 @@ namespace {
 // Nodes are the letters from a on. A queue is the letters of its copies, the owner first.
 struct PlannerFixture {
   explicit PlannerFixture(std::size_t nodes = 3) {
-    layout.keeps_copies = false;
+    layout.keeps_replicas = false;
     for (NodeIndex index = 0; index < nodes; ++index)
       layout.nodes.push_back({.id = NodeId(static_cast<std::uint32_t>(index + 1)),
                               .zone = index,
                               .runs = true,
                               .takes_part = true,
-                              .takes_copies = true,
+                              .takes_replicas = true,
                               .takes_owners = true});
   }
 
   LayoutNode& node(char letter) { return layout.nodes[static_cast<NodeIndex>(letter - 'a')]; }
-  void exclude(char letter) { node(letter).takes_part = node(letter).takes_copies = node(letter).takes_owners = false; }
+  void exclude(char letter) {
+    node(letter).takes_part = node(letter).takes_replicas = node(letter).takes_owners = false;
+  }
   void decommission(char letter) {
     exclude(letter);
     node(letter).is_decommissioning = true;
   }
-  LayoutQueue& add(std::string_view copies, QueueKind kind, std::size_t count = 1) {
+  LayoutQueue& add(std::string_view replicas, QueueKind kind, std::size_t count = 1) {
     for (; count != 0; --count) {
       LayoutQueue queue{.id = QueueId(layout.queues.size() + 1),
                         .kind = kind,
-                        .owner = static_cast<NodeIndex>(copies.front() - 'a'),
+                        .owner = static_cast<NodeIndex>(replicas.front() - 'a'),
                         .is_available = true,
                         .is_selected = true};
-      for (const char letter : copies) queue.copies.set(static_cast<NodeIndex>(letter - 'a'));
+      for (const char letter : replicas) queue.replicas.set(static_cast<NodeIndex>(letter - 'a'));
       layout.queues.push_back(queue);
     }
     return layout.queues.back();
@@ -48,7 +50,7 @@ struct PlannerFixture {
     const LayoutQueue& one = layout.queues[queue];
     std::string text{static_cast<char>('a' + one.owner)};
     for (NodeIndex index = 0; index < layout.nodes.size(); ++index)
-      if (one.copies[index] && index != one.owner) text += static_cast<char>('a' + index);
+      if (one.replicas[index] && index != one.owner) text += static_cast<char>('a' + index);
     return text;
   }
   template <class Has>
@@ -58,8 +60,8 @@ struct PlannerFixture {
       all.push_back(std::ranges::count_if(layout.queues, [&](const LayoutQueue& one) { return has(one, index); }));
     return all;
   }
-  std::vector<std::ptrdiff_t> copies() const {
-    return counts([](const LayoutQueue& one, NodeIndex index) { return one.copies[index]; });
+  std::vector<std::ptrdiff_t> replicas() const {
+    return counts([](const LayoutQueue& one, NodeIndex index) { return one.replicas[index]; });
   }
   std::vector<std::ptrdiff_t> owners() const {
     return counts([](const LayoutQueue& one, NodeIndex index) { return one.owner == index; });
@@ -75,12 +77,12 @@ using NodeCounts = std::vector<std::ptrdiff_t>;
 
 TEST_CASE("new nodes get their shares with the least number of copies") {
   PlannerFixture f(6);
-  for (const char* copies : {"abc", "bca", "cab"}) f.add(copies, QueueKind::with_members, 10);
-  for (const char* copies : {"a", "b", "c"}) f.add(copies, QueueKind::single, 10);
+  for (const char* replicas : {"abc", "bca", "cab"}) f.add(replicas, QueueKind::with_members, 10);
+  for (const char* replicas : {"a", "b", "c"}) f.add(replicas, QueueKind::single, 10);
   f.plan();
-  CHECK(f.copies() == NodeCounts(6, 20));
+  CHECK(f.replicas() == NodeCounts(6, 20));
   CHECK(f.owners() == NodeCounts(6, 10));
-  CHECK(std::ranges::count_if(f.moves, &PlannedMove::adds_copy) == 60);
+  CHECK(std::ranges::count_if(f.moves, &PlannedMove::adds_replica) == 60);
   CHECK(f.plan() == 0);
 }
 
@@ -99,12 +101,12 @@ TEST_CASE_FIXTURE(PlannerFixture, "the queues that come last stay if the earlier
 
 TEST_CASE_FIXTURE(PlannerFixture, "with fixed copies only the owners change") {
   add("ab", QueueKind::mirrored, 4);
-  SUBCASE("by request") { layout.keeps_copies = true; }
+  SUBCASE("by request") { layout.keeps_replicas = true; }
   SUBCASE("by policy") {
     for (LayoutQueue& queue : layout.queues) queue.has_fixed_nodes = true;
   }
   plan();
-  CHECK(copies() == NodeCounts{4, 4, 0});
+  CHECK(replicas() == NodeCounts{4, 4, 0});
   CHECK(owners() == NodeCounts{2, 2, 0});
 }
 
@@ -123,13 +125,13 @@ TEST_CASE("copies go to different zones, even if that makes the shares uneven") 
   for (const char letter : {'b', 'c'}) f.node(letter).zone = 0;
   f.add("ab", QueueKind::mirrored, 6);
   f.plan();
-  CHECK(f.copies() == NodeCounts{2, 2, 2, 6});
+  CHECK(f.replicas() == NodeCounts{2, 2, 2, 6});
 }
 
 TEST_CASE("a missing member goes to the node with the fewest copies") {
   PlannerFixture f(4);
   f.add("c", QueueKind::single).is_selected = false;
-  f.add("ab", QueueKind::with_members).wanted_copies = 3;
+  f.add("ab", QueueKind::with_members).wanted_replicas = 3;
   REQUIRE(f.plan() == 1);
   CHECK(f.moves[0].move == broker::QueueMove{NodeId(4)});
   CHECK(f.moves[0].aim == Aim::missing_member);
@@ -141,11 +143,11 @@ TEST_CASE("a member on a lost node is replaced, but never just dropped") {
   f.node('c').runs = false;
   f.add("abc", QueueKind::with_members);
   f.add("abcd", QueueKind::with_members);
-  CHECK(std::ranges::count_if(plan_to_the_end(f.layout), &PlannedMove::adds_copy) == 0);
+  CHECK(std::ranges::count_if(plan_to_the_end(f.layout), &PlannedMove::adds_replica) == 0);
   f.node('c').is_lost = true;
   f.plan();
-  CHECK(f.layout.queues[0].copies == NodeSet("1011"));
-  CHECK(f.layout.queues[1].copies == NodeSet("1111"));
+  CHECK(f.layout.queues[0].replicas == NodeSet("1011"));
+  CHECK(f.layout.queues[1].replicas == NodeSet("1111"));
 }
 
 TEST_CASE_FIXTURE(PlannerFixture, "a queue without a majority does not move") {
@@ -166,9 +168,9 @@ TEST_CASE_FIXTURE(PlannerFixture, "a decommission reduces the copies only if too
   }
   SUBCASE("all nodes run") {
     plan();
-    CHECK(layout.queues[0].copies == NodeSet("110"));
+    CHECK(layout.queues[0].replicas == NodeSet("110"));
   }
-  CHECK(layout.queues[1].copies == NodeSet("110"));
+  CHECK(layout.queues[1].replicas == NodeSet("110"));
   CHECK(layout.queues[2].owner != 0);
 }
 
@@ -191,13 +193,13 @@ TEST_CASE("every layout without zones and partitions ends with copies that diffe
     PlannerFixture f(2 + rng.below(6));
     for (std::uint64_t queues = rng.below(30); queues != 0; --queues) {
       const auto kind = static_cast<QueueKind>(rng.below(kQueueKinds));
-      std::string copies;
-      for (int copy = 0; copy < (kind == QueueKind::single ? 1 : 3); ++copy)
-        copies += static_cast<char>('a' + rng.below(1 + rng.below(f.layout.nodes.size())));
-      f.add(copies, kind);
+      std::string replicas;
+      for (int replica = 0; replica < (kind == QueueKind::single ? 1 : 3); ++replica)
+        replicas += static_cast<char>('a' + rng.below(1 + rng.below(f.layout.nodes.size())));
+      f.add(replicas, kind);
     }
     f.plan();
-    const auto [least, most] = std::ranges::minmax(f.copies());
+    const auto [least, most] = std::ranges::minmax(f.replicas());
     CHECK(most <= least + 1);
     CHECK(f.plan() == 0);
   }
@@ -207,14 +209,14 @@ TEST_CASE("a node gets only as many copies as fit on its disk, whatever the aim 
   PlannerFixture planner(4);
   planner.add("abc", QueueKind::with_members, 12);
   SUBCASE("for missing members") {
-    for (LayoutQueue& queue : planner.layout.queues) queue.wanted_copies = 4;
+    for (LayoutQueue& queue : planner.layout.queues) queue.wanted_replicas = 4;
   }
   SUBCASE("for a decommission") { planner.decommission('c'); }
   SUBCASE("for a rebalance") {}
   for (LayoutQueue& queue : planner.layout.queues) queue.bytes = 100;
   planner.node('d').room_bytes = 299;
   planner.plan();
-  CHECK(planner.copies().back() == 2);
+  CHECK(planner.replicas().back() == 2);
 }
 
 }  // namespace warren::cluster

@@ -16,12 +16,12 @@ struct VerifyTextFixture : MirroredAdminFixture {
     declare_on(NodeId(1), "q");
     declare_on(NodeId(1), "plain");
   }
-  AdminResult verify_result(std::vector<VerifiedMirror> copies, std::string_view name = "q") const {
-    return describe_verification({1234, 1234, 0xabc, std::move(copies)}, queue(name), catalog);
+  AdminResult verify_result(std::vector<VerifiedMirror> replicas, std::string_view name = "q") const {
+    return describe_verification({1234, 1234, 0xabc, std::move(replicas)}, queue(name), catalog);
   }
   // The text of a successful comparison.
-  std::string message(std::vector<VerifiedMirror> copies, std::string_view name = "q") const {
-    const AdminResult answer = verify_result(std::move(copies), name);
+  std::string message(std::vector<VerifiedMirror> replicas, std::string_view name = "q") const {
+    const AdminResult answer = verify_result(std::move(replicas), name);
     REQUIRE(answer.ok());
     REQUIRE(answer->if_object() != nullptr);
     return std::string(text_of(*answer->if_object(), "message"));

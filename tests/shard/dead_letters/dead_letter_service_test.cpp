@@ -285,7 +285,7 @@ TEST_CASE("a queue that has left the shard publishes nothing more") {
   world.publish("ab");
   world.sent();
   world.reject("a");
-  world.host.keep_as_copy(*world.catalog.queue(world.source.id), world.effects);
+  world.host.keep_as_replica(*world.catalog.queue(world.source.id), world.effects);
   world.reject("b");
   world.advance(2000);
   CHECK(world.sent() == "");

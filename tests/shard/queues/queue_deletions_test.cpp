@@ -266,16 +266,16 @@ TEST_CASE("the veto of another partition ends the agreement") {
 }
 
 TEST_CASE_FIXTURE(DeletionFixture, "if-empty fails only if an unmerged replica may have what damage has taken") {
-  broker::UnmergedCopy copy{.node = kPeerNode, .stamp = {{queue.epoch, 1}}, .gaps = {1, 2}};
+  broker::UnmergedReplica replica{.node = kPeerNode, .stamp = {{queue.epoch, 1}}, .gaps = {1, 2}};
   broker::Delete request{kConsumerSession, kChannel, false, true};
   bool is_refused = false;
   SUBCASE("the owner's replica was intact") {}
   SUBCASE("it was damaged") {
-    copy.stamp.reset();
+    replica.stamp.reset();
     SUBCASE("with if-empty") { is_refused = true; }
     SUBCASE("without a condition") { request.if_empty = false; }
   }
-  apply(broker::SetRetained{queue, catalog.queue(queue.id)->mirrors_version, {.unmerged = {copy}}});
+  apply(broker::SetRetained{queue, catalog.queue(queue.id)->mirrors_version, {.unmerged = {replica}}});
   REQUIRE(catalog.queue(queue.id)->retained->has_protected());
   send(request);
   CHECK(take_events() == (is_refused ? "failed;" : ""));

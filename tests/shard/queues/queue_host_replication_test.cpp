@@ -228,7 +228,7 @@ TEST_CASE_FIXTURE(CandidateFixture, "a candidate serves and replicates only when
   CHECK(std::holds_alternative<mirror::StampRequest>(outbound_replication.front().message.content));
   answer(3);
   CHECK_FALSE(host.is_candidate(id));
-  CHECK(host.copy_state(id).value().stamp.epoch == catalog.queue(id)->ref.epoch);
+  CHECK(host.replica_state(id).value().stamp.epoch == catalog.queue(id)->ref.epoch);
   CHECK(requeued_commands.size() == 1);
   CHECK(last_sent<mirror::StartReplication>().replication_id != 0);
 }
@@ -240,7 +240,7 @@ TEST_CASE_FIXTURE(CandidateFixture, "a candidate that has lost keeps its stamp, 
   reconcile(id);
   CHECK_FALSE(host.has(id));
   receive(id, mirror::StampRequest{});
-  CHECK(last_sent<mirror::StampResponse>().copy.stamp == broker::Stamp{Epoch(1), 3});
+  CHECK(last_sent<mirror::StampResponse>().replica.stamp == broker::Stamp{Epoch(1), 3});
 }
 
 TEST_CASE_FIXTURE(CandidateFixture, "a mirror does not answer a candidate of an epoch that it does not know yet") {

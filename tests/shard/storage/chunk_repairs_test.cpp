@@ -18,8 +18,8 @@ using shard::testing::kPeerNode;
 namespace {
 
 // A node with a copy of a mirrored queue, whose messages have the letters of `keys` as their routing keys.
-struct Copy : shard::testing::MirroredHostFixture {
-  explicit Copy(std::string_view keys) {
+struct Replica : shard::testing::MirroredHostFixture {
+  explicit Replica(std::string_view keys) {
     storage.enabled = true;
     storage.chunk_bytes = 5000;
     wal.begin({});
@@ -36,7 +36,7 @@ struct Copy : shard::testing::MirroredHostFixture {
   RepairEffects repair_effects() { return {sent, loads, log}; }
   void step() { repairs.step(now, repair_effects()); }
   // Handles what the other node has sent, with the reads that this needs.
-  void receive_from(Copy& other) {
+  void receive_from(Replica& other) {
     for (const mirror::OutboundReplication& one : std::exchange(other.sent, {}))
       CHECK(repairs.on_replication(kPeerNode, one.message, now, repair_effects()));
     for (const broker::ChunkRequest& load : std::exchange(loads, {}))
@@ -51,8 +51,8 @@ struct Copy : shard::testing::MirroredHostFixture {
 };
 
 // The first message stays in memory. The chunk with the other two is corrupt.
-struct DamagedCopy : Copy {
-  DamagedCopy() : Copy("abc") {
+struct DamagedReplica : Replica {
+  DamagedReplica() : Replica("abc") {
     page_out();
     REQUIRE(job.writes.front().messages.size() == 2);
   }
@@ -79,7 +79,7 @@ struct DamagedCopy : Copy {
     repairs.on_chunk_loaded(reply, now, repair_effects());
     step();
   }
-  void ask(Copy& other) {
+  void ask(Replica& other) {
     other.receive_from(*this);
     receive_from(other);
   }
@@ -98,9 +98,9 @@ std::string keys_of(const std::vector<broker::StoredMessage>& messages) {
 
 }  // namespace
 
-TEST_CASE_FIXTURE(DamagedCopy,
+TEST_CASE_FIXTURE(DamagedReplica,
                   "the reader of a damaged chunk gets the messages of another copy, and so does the store") {
-  Copy other("abcd");
+  Replica other("abcd");
   SUBCASE("from its memory") {}
   SUBCASE("from its store") { other.page_out(); }
   CHECK(read());
@@ -116,8 +116,8 @@ TEST_CASE_FIXTURE(DamagedCopy,
   CHECK(repairs.idle());
 }
 
-TEST_CASE_FIXTURE(DamagedCopy, "a chunk that cannot be read is written again from another copy") {
-  Copy other("abc");
+TEST_CASE_FIXTURE(DamagedReplica, "a chunk that cannot be read is written again from another copy") {
+  Replica other("abc");
   CHECK_FALSE(read(false, persist::IoErrorKind::failed));
   ask(other);
   CHECK(keys_of(take_rewrites().at(0).messages) == "bc");
@@ -125,8 +125,8 @@ TEST_CASE_FIXTURE(DamagedCopy, "a chunk that cannot be read is written again fro
   CHECK(repairs.idle());
 }
 
-TEST_CASE_FIXTURE(DamagedCopy, "a chunk that cannot be read loses no message, and repeated reads are logged once") {
-  Copy other("a");
+TEST_CASE_FIXTURE(DamagedReplica, "a chunk that cannot be read loses no message, and repeated reads are logged once") {
+  Replica other("a");
   log.clear();
   for (int time = 0; time < 3; ++time) {
     CHECK_FALSE(read(false, persist::IoErrorKind::failed));
@@ -138,8 +138,8 @@ TEST_CASE_FIXTURE(DamagedCopy, "a chunk that cannot be read loses no message, an
   CHECK(repairs.counts().damaged_chunks == 1);
 }
 
-TEST_CASE_FIXTURE(DamagedCopy, "only the messages that no copy has are lost") {
-  Copy other("ab");
+TEST_CASE_FIXTURE(DamagedReplica, "only the messages that no copy has are lost") {
+  Replica other("ab");
   read();
   ask(other);
   answer_second_read(false);
@@ -151,7 +151,7 @@ TEST_CASE_FIXTURE(DamagedCopy, "only the messages that no copy has are lost") {
   CHECK(repairs.idle());
 }
 
-TEST_CASE_FIXTURE(DamagedCopy, "a reader waits for a copy that does not answer, which is asked again") {
+TEST_CASE_FIXTURE(DamagedReplica, "a reader waits for a copy that does not answer, which is asked again") {
   read();
   step();
   CHECK(sent.size() == 1);
@@ -164,7 +164,7 @@ TEST_CASE_FIXTURE(DamagedCopy, "a reader waits for a copy that does not answer, 
   CHECK_FALSE(repairs.idle());
 }
 
-TEST_CASE_FIXTURE(DamagedCopy, "a scrub starts a repair without waiting for it") {
+TEST_CASE_FIXTURE(DamagedReplica, "a scrub starts a repair without waiting for it") {
   CHECK_FALSE(read(true));
   SUBCASE("whose source answers at once") {}
   SUBCASE("whose source answers late") {
@@ -172,7 +172,7 @@ TEST_CASE_FIXTURE(DamagedCopy, "a scrub starts a repair without waiting for it")
     now.instant_ms += 600'000;
     step();
   }
-  Copy other("abc");
+  Replica other("abc");
   ask(other);
   CHECK(keys_of(take_rewrites().at(0).messages) == "bc");
   CHECK(take_rewrites().empty());
@@ -180,8 +180,8 @@ TEST_CASE_FIXTURE(DamagedCopy, "a scrub starts a repair without waiting for it")
   CHECK(repairs.idle());
 }
 
-TEST_CASE_FIXTURE(DamagedCopy, "a chunk whose messages have left during its repair is not written again") {
-  Copy other("abc");
+TEST_CASE_FIXTURE(DamagedReplica, "a chunk whose messages have left during its repair is not written again") {
+  Replica other("abc");
   read(true);
   ask(other);
   run(queue.id, broker::Purge{broker::testing::kConsumerSession, broker::testing::kChannel});
@@ -189,8 +189,8 @@ TEST_CASE_FIXTURE(DamagedCopy, "a chunk whose messages have left during its repa
   CHECK(repairs.idle());
 }
 
-TEST_CASE_FIXTURE(DamagedCopy, "a repair stays open and answers reads until its rewrite is durable") {
-  Copy other("abc");
+TEST_CASE_FIXTURE(DamagedReplica, "a repair stays open and answers reads until its rewrite is durable") {
+  Replica other("abc");
   read(true);
   ask(other);
   CHECK(take_rewrites().size() == 1);
@@ -201,8 +201,8 @@ TEST_CASE_FIXTURE(DamagedCopy, "a repair stays open and answers reads until its 
   CHECK(repairs.open_repairs().empty());
 }
 
-TEST_CASE_FIXTURE(DamagedCopy, "a read that is older than a finished repair loses no message") {
-  Copy released("");
+TEST_CASE_FIXTURE(DamagedReplica, "a read that is older than a finished repair loses no message") {
+  Replica released("");
   CHECK(read());
   ask(released);
   CHECK(repairs.take_replies().empty());
@@ -214,7 +214,7 @@ TEST_CASE_FIXTURE(DamagedCopy, "a read that is older than a finished repair lose
 
 TEST_CASE("repairs that must take turns stay open until the last chunk is written again") {
   const std::string keys(500, 'k');
-  Copy damaged(keys);
+  Replica damaged(keys);
   damaged.host.paging().page_out(1 << 20, damaged.now, damaged.job);
   damaged.host.on_job_committed(damaged.job);
   for (const broker::ChunkWrite& write : damaged.job.writes) {
@@ -236,7 +236,7 @@ TEST_CASE("repairs that must take turns stay open until the last chunk is writte
   }
   CHECK(asked.size() == chunks);
 
-  Copy other(keys);
+  Replica other(keys);
   std::vector<broker::ChunkWrite> rewrites;
   for (int round = 0; round < 20 && damaged.repairs.open_repairs().contains(damaged.queue.id); ++round) {
     other.receive_from(damaged);
@@ -249,14 +249,14 @@ TEST_CASE("repairs that must take turns stay open until the last chunk is writte
 }
 
 TEST_CASE("a node supplies its chunks also to a merge of its own") {
-  Copy copy("abc");
-  copy.page_out();
-  const Position first = copy.job.writes.front().key.first;
-  const mirror::ReplicationMessage request{copy.queue, mirror::RepairRequest{7, {{first, first}}}};
-  CHECK(copy.repairs.on_replication(kLocalNode, request, copy.now, copy.repair_effects()));
-  copy.repairs.on_chunk_loaded({copy.loads.at(0), copy.job.writes.front().messages, {}}, copy.now,
-                               copy.repair_effects());
-  CHECK((std::get<mirror::RepairResponse>(copy.sent.at(0).message.content).records != nullptr));
+  Replica replica("abc");
+  replica.page_out();
+  const Position first = replica.job.writes.front().key.first;
+  const mirror::ReplicationMessage request{replica.queue, mirror::RepairRequest{7, {{first, first}}}};
+  CHECK(replica.repairs.on_replication(kLocalNode, request, replica.now, replica.repair_effects()));
+  replica.repairs.on_chunk_loaded({replica.loads.at(0), replica.job.writes.front().messages, {}}, replica.now,
+                                  replica.repair_effects());
+  CHECK((std::get<mirror::RepairResponse>(replica.sent.at(0).message.content).records != nullptr));
 }
 
 }  // namespace warren::chunk_repairs_test

@@ -303,14 +303,14 @@ TEST_CASE("a stamp is void if it covers messages that bypassed the WAL and never
     direct.tag = broker::RecordTag::enqueue_direct;
     stamp.queue = direct.queue = QueueId(1);
     direct.first = direct.last = 1;
-    stamp.copy.stamp = {Epoch(1), 1};
+    stamp.replica.stamp = {Epoch(1), 1};
     REQUIRE(queues.apply(stamp));
     REQUIRE(queues.apply(direct, is_stored));
-    stamp.copy.stamp.batch = 2;
+    stamp.replica.stamp.batch = 2;
     REQUIRE(queues.apply(stamp, is_stored));
     CHECK(queues.has_void_stamps() != is_stored);
     std::uint64_t batch = 0;
-    queues.take([&](const broker::RecoveredQueue& queue) { batch = queue.copy.stamp.batch; });
+    queues.take([&](const broker::RecoveredQueue& queue) { batch = queue.replica.stamp.batch; });
     CHECK(batch == (is_stored ? 2 : 1));
   }
 }

@@ -171,18 +171,18 @@ TEST_CASE("the progress of a WAL, the state of a copy and the mark of damage kee
   CHECK(encoded(progress) == literal("\xac\x02\x05\x01"));
   CHECK(decode_progress(progress_key(258), encoded(progress)) == progress);
   CHECK_FALSE(decode_progress(progress_key(258), encoded(progress) + "x"));
-  const broker::CopyState damaged{{Epoch(2), 300}, broker::Trust::damaged};
-  CHECK(copy_state_key(QueueId(1)) == kQueueKey + "s");
+  const broker::ReplicaState damaged{{Epoch(2), 300}, broker::Trust::damaged};
+  CHECK(replica_state_key(QueueId(1)) == kQueueKey + "s");
   CHECK(encoded(damaged) == literal("\x02\xac\x02\x01"));
-  CHECK(decode_copy_state(copy_state_key(QueueId(1)), encoded(damaged)).value().state == damaged);
-  CHECK_FALSE(decode_copy_state(kQueueKey, encoded(damaged)));
+  CHECK(decode_replica_state(replica_state_key(QueueId(1)), encoded(damaged)).value().state == damaged);
+  CHECK_FALSE(decode_replica_state(kQueueKey, encoded(damaged)));
   CHECK(decode_damage(encode_damage(QueueId(300)).view()) == QueueId(300));
 }
 
 TEST_CASE("a copy that comes from the store is not verified") {
-  const broker::CopyState verified{{Epoch(2), 300}, broker::Trust::verified};
-  CHECK(decode_copy_state(copy_state_key(QueueId(1)), encoded(verified)).value().state ==
-        broker::CopyState{verified.stamp, broker::Trust::unverified});
+  const broker::ReplicaState verified{{Epoch(2), 300}, broker::Trust::verified};
+  CHECK(decode_replica_state(replica_state_key(QueueId(1)), encoded(verified)).value().state ==
+        broker::ReplicaState{verified.stamp, broker::Trust::unverified});
 }
 
 }  // namespace warren::store_codec_test

@@ -14,7 +14,7 @@ sim_sources += files(
   'cluster_checks.cpp',
   'links/link_work.cpp',
   'links/pipes.cpp',
-  'losses/copy_ledger.cpp',
+  'losses/replica_ledger.cpp',
   'losses/loss_judge.cpp',
   'mirrors/failovers.cpp',
   'mirrors/mirror_faults.cpp',

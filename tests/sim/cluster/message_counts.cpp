@@ -10,7 +10,7 @@ constexpr Micros kWindow = 5 * kSecond;
 constexpr long kQueues = 100;
 constexpr Micros kNever_us = 1000 * kSecond;
 
-broker::SetPolicy two_copies() {
+broker::SetPolicy two_replicas() {
   broker::PolicyDefinition policy;
   policy.name = policy.pattern = "m";
   policy.definition.set("ha-mode", "exactly");
@@ -65,7 +65,7 @@ Outcome World::count_messages() {
     }
   };
 
-  feed(owner, shard::AdminProposal{++requests_, "", two_copies()});
+  feed(owner, shard::AdminProposal{++requests_, "", two_replicas()});
   run_until(sim_.now + kWindow);
   std::map<std::string, long> counts;
   counts["at rest, per second"] = sent_in(kWindow) * kSecond / kWindow;

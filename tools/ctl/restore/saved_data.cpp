@@ -184,8 +184,8 @@ bool SavedData::is_incomplete(const std::string& vhost, std::string_view queue) 
   return node && std::ranges::any_of(state_->parts_of(vhost, queue), [&](QueueId id) {
            const broker::QueueDefinition* part = state_->catalog->queue(id);
            // A node that stops in order loses its place, but keeps its copy with a stamp.
-           const auto copy = state_->queues.find(id);
-           const bool has_caught_up = copy != state_->queues.end() && copy->second.copy.stamp.epoch;
+           const auto replica = state_->queues.find(id);
+           const bool has_caught_up = replica != state_->queues.end() && replica->second.replica.stamp.epoch;
            return !has_caught_up && (part == nullptr || (part->owner != node && !contains(part->in_sync, node)));
          });
 }

@@ -32,7 +32,7 @@ std::string select(const MirrorSpec& spec, std::string_view mirrors, std::string
 }
 
 MirrorSpec on_nodes(std::string_view letters) { return {Mode::nodes, 1, nodes(letters)}; }
-MirrorSpec exactly(std::size_t copies) { return {Mode::exactly, copies, {}}; }
+MirrorSpec exactly(std::size_t replicas) { return {Mode::exactly, replicas, {}}; }
 
 }  // namespace
 

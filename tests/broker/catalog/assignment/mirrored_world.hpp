@@ -40,8 +40,8 @@ class MirroredCatalogFixture : public CatalogFixture {
   }
 
   std::vector<Change> mirror_to_all(amqp::Table more = {}) { return set_policy("all", {}, std::move(more)); }
-  std::vector<Change> mirror_to_count(std::int64_t copies, amqp::Table more = {}) {
-    return set_policy("exactly", amqp::Value(copies), std::move(more));
+  std::vector<Change> mirror_to_count(std::int64_t replicas, amqp::Table more = {}) {
+    return set_policy("exactly", amqp::Value(replicas), std::move(more));
   }
   std::vector<Change> mirror_to_nodes(std::string_view letters, amqp::Table more = {}) {
     amqp::Array names;

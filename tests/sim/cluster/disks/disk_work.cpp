@@ -147,8 +147,8 @@ std::string DiskWork::find_unrepaired() const {
     for (const NodeId node : nodes) {
       const Member* member = world_.running(node);
       if (member == nullptr || nodes.size() < 2) continue;
-      const std::optional<broker::CopyState> copy = member->host_of(*queue).copy_state(queue->ref.id);
-      if (!copy || copy->trust != broker::Trust::verified)
+      const std::optional<broker::ReplicaState> replica = member->host_of(*queue).replica_state(queue->ref.id);
+      if (!replica || replica->trust != broker::Trust::verified)
         return fmt::format("the copy of {} at {} is not verified", queue->name, member->identity.name);
       if (repairable_.contains(queue->ref.id) && has_corrupt_chunk(*member, *queue))
         return fmt::format("{} has a corrupt chunk of {}", member->identity.name, queue->name);

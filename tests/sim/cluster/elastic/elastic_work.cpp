@@ -53,7 +53,7 @@ bool have_same_queues(const Places& one, const Places& other) {
 }  // namespace
 
 broker::MoveQueue move_owner(const broker::QueueDefinition& queue, NodeId to) {
-  return {queue.ref.id, {to, queue.has_copy_on(to) ? NodeId() : queue.owner, true}};
+  return {queue.ref.id, {to, queue.has_replica_on(to) ? NodeId() : queue.owner, true}};
 }
 
 ElasticWork::ElasticWork(World& world, std::uint64_t seed) : world_(world), rng_(seed) {
@@ -82,7 +82,7 @@ bool ElasticWork::operate(Member& at) {
   const Member& other = *world_.members_[rng_.below(world_.members_.size())];
   if (choice < 4) {
     world_.sim_.log("{} is asked to rebalance", at.identity.name);
-    propose(at, broker::StartRebalance{{.keeps_copies = choice == 0}});
+    propose(at, broker::StartRebalance{{.keeps_replicas = choice == 0}});
   } else if (choice == 4) {
     world_.sim_.log("{} is asked to cancel the rebalance", at.identity.name);
     propose(at, broker::EndRebalance{});
@@ -271,11 +271,11 @@ void ElasticWork::check_end() {
 
 void ElasticWork::check_shares() {
   if (!do_all_nodes_run(catalog())) return;
-  std::map<NodeId, std::size_t> copies;
+  std::map<NodeId, std::size_t> replicas;
   catalog().for_each_node([&](const broker::NodeDefinition& node) {
-    if (broker::takes_new_queues(node)) copies[node.id] = 0;
+    if (broker::takes_new_queues(node)) replicas[node.id] = 0;
   });
-  const std::size_t nodes = copies.size();
+  const std::size_t nodes = replicas.size();
   bool are_all_free = !has_zones_;
   for_each_placed_queue(catalog(), [&](const broker::QueueDefinition& queue) {
     if (catalog().node(queue.owner) == nullptr) return;
@@ -287,12 +287,12 @@ void ElasticWork::check_shares() {
       world_.sim_.fail("queues have their members after a rebalance", "{} has {}", queue.name, members);
     if (!queue.durable && !catalog().has_mirror_policy(queue.ref.id)) return;
     are_all_free &= !broker::has_fixed_nodes(catalog(), queue) || queue.mirrors.size() + 1 == nodes;
-    ++copies[queue.owner];
-    for (const NodeId mirror : queue.mirrors) ++copies[mirror];
+    ++replicas[queue.owner];
+    for (const NodeId mirror : queue.mirrors) ++replicas[mirror];
   });
-  if (!are_all_free || copies.empty() || world_.sim_.failed()) return;
+  if (!are_all_free || replicas.empty() || world_.sim_.failed()) return;
   ++world_.checks_.counts["shares compared"];
-  const auto [least, most] = std::ranges::minmax_element(copies, {}, [](const auto& node) { return node.second; });
+  const auto [least, most] = std::ranges::minmax_element(replicas, {}, [](const auto& node) { return node.second; });
   if (most->second > least->second + 2)
     world_.sim_.fail("shares are even after a rebalance", "node {} has {} copies, and node {} has {}",
                      most->first.value, most->second, least->first.value, least->second);

@@ -10,7 +10,7 @@ namespace warren::sim::multi_node {
 
 // Each row is a line of docs/reference/message-loss.md.
 std::optional<std::string_view> LossJudge::reason_for_loss(const MessageKey& message) const {
-  const CopyFate fate = ledger_.fate_of(message);
+  const ReplicaFate fate = ledger_.fate_of(message);
   if (const Publish* publish = publish_of(message)) {
     const std::optional<std::size_t> target = checks_.entities()[publish->queue].dead_letters;
     if (checks_.has_ended_with_queue(*publish)) return "its queue is gone";
@@ -21,10 +21,10 @@ std::optional<std::string_view> LossJudge::reason_for_loss(const MessageKey& mes
     if (target)
       if (const auto reason = reason_for_loss({checks_.entities()[*target].name, message.number})) return reason;
   }
-  if (fate == CopyFate::corrupt || fate == CopyFate::destroyed) return "every copy is damaged";
-  if (fate == CopyFate::forgotten) return "its last node was removed";
+  if (fate == ReplicaFate::corrupt || fate == ReplicaFate::destroyed) return "every copy is damaged";
+  if (fate == ReplicaFate::forgotten) return "its last node was removed";
   // This is outside the fault model, and only retained copies make up for it.
-  if (has_old_snapshot_at_first_level_ && ledger_.has_copy(message, CopyFate::destroyed))
+  if (has_old_snapshot_at_first_level_ && ledger_.has_replica(message, ReplicaFate::destroyed))
     return "old snapshot at level 1";
   return std::nullopt;
 }
@@ -49,16 +49,16 @@ const Publish* LossJudge::publish_of(const MessageKey& message) const {
 
 // ---- checks ----
 
-void LossJudge::check(const CopyLedger::EndedCopies& ended) {
+void LossJudge::check(const ReplicaLedger::EndedReplicas& ended) {
   for (const auto& [message, is_dropped_early] : ended) {
     const Publish* publish = publish_of(message);
     const bool is_owed = publish == nullptr ? confirmed_.contains(message) : publish->confirmed && !publish->acked;
-    // CopyLedger has a transient message only where it was paged out.
+    // ReplicaLedger has a transient message only where it was paged out.
     if (!is_owed || (publish != nullptr && publish->transient)) continue;
-    if (ledger_.fate_of(message) == CopyFate::erased && !accepts_loss(message))
+    if (ledger_.fate_of(message) == ReplicaFate::erased && !accepts_loss(message))
       return sim_.fail("no node erases the last intact copy", "{}", describe(message));
     // The first level keeps a former mirror only while the queue has other ones.
-    if (is_dropped_early && level_ >= kRetainedCopies.level && ledger_.intact_copies(message) == 1 &&
+    if (is_dropped_early && level_ >= kRetainedReplicas.level && ledger_.intact_replicas(message) == 1 &&
         !reason_for_loss(message))
       return sim_.fail("a mirrored message keeps its second copy", "{}", describe(message));
   }
@@ -108,7 +108,7 @@ void LossJudge::on_catalog(const broker::Catalog& catalog) {
     if (queue.has_members() && queue.history->contested) forced_.insert(queue.name);
     known = {version, queue.name, queue.has_members() ? broker::members_of(queue) : std::vector<NodeId>()};
     // The catalog does not retain a mirror that loses its place at the first level, even if the level rises later.
-    if (catalog.feature_level() < kRetainedCopies.level) ledger_.forget_former_mirrors(queue.ref.id);
+    if (catalog.feature_level() < kRetainedReplicas.level) ledger_.forget_former_mirrors(queue.ref.id);
     ledger_.on_assignment(queue);
     if (queue.retained->empty()) return;
     std::string nodes;

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "tests/sim/cluster/cluster_checks.hpp"
-#include "tests/sim/cluster/losses/copy_ledger.hpp"
+#include "tests/sim/cluster/losses/replica_ledger.hpp"
 
 namespace warren::sim::multi_node {
 
@@ -22,7 +22,7 @@ class LossJudge {
 
   // ---- facts ----
 
-  // These check that no node erases the last intact copy of a confirmed message. See CopyLedger for their calls.
+  // These check that no node erases the last intact copy of a confirmed message. See ReplicaLedger for their calls.
   void on_step(const Member& member, ShardIndex index, const shard::ShardEffects& effects);
   void on_recovery(const Member& member, const shard::RecoveredNode& recovered);
   void on_chunk_read(NodeId node, const shard::ChunkReply& reply) { ledger_.on_chunk_read(node, reply); }
@@ -71,13 +71,13 @@ class LossJudge {
   std::optional<std::string_view> reason_for_loss(const MessageKey& message) const;
   // Null: the message is one of a stream or a delayed exchange, or a dead letter.
   const Publish* publish_of(const MessageKey& message) const;
-  void check(const CopyLedger::EndedCopies& ended);
+  void check(const ReplicaLedger::EndedReplicas& ended);
   void on_catalog(const broker::Catalog& catalog);
   void find_queues_without_intact_member();
 
   SimContext& sim_;
   ClusterChecks& checks_;
-  CopyLedger ledger_;
+  ReplicaLedger ledger_;
   std::set<MessageKey> confirmed_;
   std::set<MessageKey> accepted_;  // losses
   std::map<QueueId, Assignment> assignments_;

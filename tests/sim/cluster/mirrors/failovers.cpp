@@ -28,11 +28,11 @@ void World::plan_failovers() {
 // Whether the queues that are always mirrored are in sync on every node that can have them.
 bool World::is_fully_mirrored() const {
   const broker::Catalog& catalog = leader()->shard->catalog();
-  const auto copies = static_cast<std::size_t>(std::ranges::count_if(
+  const auto replicas = static_cast<std::size_t>(std::ranges::count_if(
       members_, [](const auto& member) { return member->identity.kind != broker::NodeKind::witness; }));
-  bool is_complete = copies > 1 && catalog.node_count() == members_.size();
+  bool is_complete = replicas > 1 && catalog.node_count() == members_.size();
   catalog.for_each_queue(catalog.find_vhost("/")->id, [&](const broker::QueueDefinition& queue) {
-    is_complete &= !queue.name.starts_with('m') || queue.in_sync.size() + 1 == copies;
+    is_complete &= !queue.name.starts_with('m') || queue.in_sync.size() + 1 == replicas;
   });
   return is_complete;
 }

@@ -17,21 +17,21 @@ std::string to_text(const broker::PositionSet& ranges) {
 }
 
 // Returns a position at which owner and mirror have different messages in memory, or 0 if there is none.
-Position find_difference(const broker::QueueMessages& queue, const mirror::Mirror& copy) {
+Position find_difference(const broker::QueueMessages& queue, const mirror::Mirror& replica) {
   std::map<Position, std::string_view> bodies;
   queue.for_each_in_memory(
       [&](const broker::QueuedMessage& queued, bool) { bodies.emplace(queued.position, queued.message->body()); });
   Position found = 0;
-  copy.for_each_in_memory([&](const broker::QueuedMessage& queued, bool) {
+  replica.for_each_in_memory([&](const broker::QueuedMessage& queued, bool) {
     const auto at = bodies.find(queued.position);
     if (at != bodies.end() && at->second != queued.message->body()) found = queued.position;
   });
   return found;
 }
 
-bool has_stale_chunks(const mirror::Mirror& copy) {
-  const auto is_stale = [&](auto level, Position first, const auto&) { return copy.is_stale_chunk(level, first); };
-  return copy.chunks()->find_from({0, 0}, is_stale).has_value();
+bool has_stale_chunks(const mirror::Mirror& replica) {
+  const auto is_stale = [&](auto level, Position first, const auto&) { return replica.is_stale_chunk(level, first); };
+  return replica.chunks()->find_from({0, 0}, is_stale).has_value();
 }
 
 // Describes the catch-up of the mirror on that node.
@@ -115,8 +115,8 @@ void MirrorChecks::observe(const Member& member, ShardIndex index) {
 void MirrorChecks::note_missing_senders(std::size_t entity, const Member& member,
                                         const broker::QueueDefinition& queue) {
   const shard::QueueHost& host = member.host_of(queue);
-  if (const mirror::Mirror* copy = host.mirrors().find(queue.ref.id)) {
-    if (has_small_buffers_ && copy->senders() == nullptr)
+  if (const mirror::Mirror* replica = host.mirrors().find(queue.ref.id)) {
+    if (has_small_buffers_ && replica->senders() == nullptr)
       without_senders_.emplace(member.index, entity);
     else
       without_senders_.erase({member.index, entity});
@@ -157,10 +157,10 @@ void MirrorChecks::check_mirror(std::size_t entity, const Member& member, const 
   const QueueId id = definition.ref.id;
   const auto before = stale_mirrors_.extract({member.index, entity});
   if (member.host_of(definition).mirrors().find(id) == nullptr) return;
-  const mirror::Mirror& copy = *member.host_of(definition).mirrors().find(id);
-  const bool stale = copy.chunks() != nullptr && has_stale_chunks(copy);
+  const mirror::Mirror& replica = *member.host_of(definition).mirrors().find(id);
+  const bool stale = replica.chunks() != nullptr && has_stale_chunks(replica);
   if (!stale && before.empty()) return;
-  StaleMirror now{member.identity.incarnation, copy.ref(), definition.mirrors_version, positions_of(copy)};
+  StaleMirror now{member.identity.incarnation, replica.ref(), definition.mirrors_version, positions_of(replica)};
   if (!before.empty()) {
     const StaleMirror& then = before.mapped();
     const bool same =
@@ -184,8 +184,8 @@ std::size_t MirrorChecks::messages_at(std::size_t entity, NodeId node) const {
   const Member* member = running(node);
   if (member == nullptr) return 0;
   const broker::QueueDefinition* queue = find(member->shard->catalog(), checks_.entities()[entity]);
-  const mirror::Mirror* copy = queue == nullptr ? nullptr : member->host_of(*queue).mirrors().find(queue->ref.id);
-  return copy == nullptr ? 0 : copy->message_count();
+  const mirror::Mirror* replica = queue == nullptr ? nullptr : member->host_of(*queue).mirrors().find(queue->ref.id);
+  return replica == nullptr ? 0 : replica->message_count();
 }
 
 void MirrorChecks::on_queue_changed(std::size_t number, const broker::QueueDefinition& definition,
@@ -387,10 +387,10 @@ bool MirrorChecks::equal(const broker::QueueDefinition& queue, const std::string
       return *why = fmt::format("{} is not in sync at {}{}", name, node.value,
                                 to_text(owner->host_of(queue).replicator(id), node)),
              false;
-    const mirror::Mirror* copy = mirror->host_of(queue).mirrors().find(id);
-    if (copy == nullptr) return *why = fmt::format("{} has no mirror of {}", node.value, name), false;
-    const broker::PositionSet copied = copy->positions();
-    const Position other = find_difference(owner->host_of(queue).queue(id).messages(), *copy);
+    const mirror::Mirror* replica = mirror->host_of(queue).mirrors().find(id);
+    if (replica == nullptr) return *why = fmt::format("{} has no mirror of {}", node.value, name), false;
+    const broker::PositionSet copied = replica->positions();
+    const Position other = find_difference(owner->host_of(queue).queue(id).messages(), *replica);
     if (other != 0) return *why = fmt::format("{} has another message at {:x} of {}", node.value, other, name), false;
     if (copied.ranges() == has.ranges()) continue;
     // No mirror can get the messages that were damaged while the owner had the only copy.

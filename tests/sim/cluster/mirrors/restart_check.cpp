@@ -6,11 +6,11 @@
 
 namespace warren::sim::multi_node {
 
-broker::PositionSet positions_of(const mirror::Mirror& copy) {
+broker::PositionSet positions_of(const mirror::Mirror& replica) {
   std::vector<broker::PositionRange> ranges;
   const auto all = [](broker::Level, Position) { return true; };
-  if (copy.chunks() != nullptr) broker::append_live_positions(*copy.chunks(), all, ranges);
-  copy.for_each_in_memory([&](const broker::QueuedMessage& queued, bool) {
+  if (replica.chunks() != nullptr) broker::append_live_positions(*replica.chunks(), all, ranges);
+  replica.for_each_in_memory([&](const broker::QueuedMessage& queued, bool) {
     ranges.push_back({queued.position, queued.position});
   });
   return broker::PositionSet::from_ranges(std::move(ranges));

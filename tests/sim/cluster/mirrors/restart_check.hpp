@@ -12,7 +12,7 @@
 namespace warren::sim::multi_node {
 
 // Returns the messages of a mirror, including those in stale chunks.
-broker::PositionSet positions_of(const mirror::Mirror& copy);
+broker::PositionSet positions_of(const mirror::Mirror& replica);
 broker::PositionSet positions_of(const broker::RecoveredQueue& recovered);
 
 // The page cache survives a kill, so the disk has every step. After a power loss or a disk error acked messages may

@@ -42,13 +42,13 @@ void World::plan_partitions() {
 void World::declare_partitioned_queue(Member& at) {
   std::string why;
   if (!converge(&why)) return sim_.fail("the cluster forms", "{}", why);
-  if (const std::uint64_t copies = 1 + rng_.below(3); copies > 1) {
+  if (const std::uint64_t replicas = 1 + rng_.below(3); replicas > 1) {
     broker::PolicyDefinition policy;
     policy.name = policy.pattern = std::string(kKeyedQueue);
     policy.definition.set("ha-mode", "exactly");
-    policy.definition.set("ha-params", static_cast<std::int64_t>(copies));
+    policy.definition.set("ha-params", static_cast<std::int64_t>(replicas));
     policy.definition.set("ha-sync-mode", "automatic");
-    sim_.log("partitions have {} copies", copies);
+    sim_.log("partitions have {} copies", replicas);
     feed(at, shard::AdminProposal{++requests_, "operator", broker::SetPolicy{"/", std::move(policy)}});
   }
   broker::QueueDefinition queue;

@@ -71,7 +71,7 @@ void QuorumWork::observe(const Member& member, ShardIndex index, const shard::Sh
     broker::WalRecordReader reader = wal.follower.read(write);
     while (const broker::WalRecord* record = reader.next()) {
       if (record->tag == broker::RecordTag::stamp)
-        stamps_.on_stamp(member.identity.self, record->queue, record->copy.stamp);
+        stamps_.on_stamp(member.identity.self, record->queue, record->replica.stamp);
       if (!record->has_message()) continue;
       if (const auto publish = on_written(member, *record->message.build()))
         wal.unsynced.emplace_back(wal.last_write, *publish);
@@ -114,7 +114,7 @@ void QuorumWork::on_new_catalog(const broker::Catalog& catalog) {
     group.version = version;
     const std::vector<NodeId> members = broker::members_of(*queue);
     const bool has_changed = !std::ranges::is_permutation(members, std::exchange(group.members, members));
-    group.needed_copies =
+    group.needed_replicas =
         broker::majority_of(*queue) - std::min<std::size_t>(queue->group->vacant_seats, broker::majority_of(*queue));
     if (!has_changed) continue;
     // A new member cannot get a message that only an unmerged copy has. The judge of losses follows that copy.
@@ -132,10 +132,10 @@ void QuorumWork::check_majority(std::size_t number) {
   // A member that catches up does not get the messages that have left the queue meanwhile.
   if (has_forked_ || publish.acked) return;
   const auto has_it = [&](NodeId node) { return synced_[number].contains(node); };
-  const auto copies = static_cast<std::size_t>(std::ranges::count_if(group.members, has_it));
-  if (copies < group.needed_copies && !world_.losses_.accepts_loss({queue, number}))
+  const auto replicas = static_cast<std::size_t>(std::ranges::count_if(group.members, has_it));
+  if (replicas < group.needed_replicas && !world_.losses_.accepts_loss({queue, number}))
     world_.sim_.fail("a confirmed message is on a majority of the members", "message {} of {} is on {} of {}", number,
-                     queue, copies, group.members.size());
+                     queue, replicas, group.members.size());
 }
 
 void QuorumWork::on_confirmed(std::size_t number) {

@@ -43,7 +43,7 @@ class QuorumWork {
   struct Group {
     std::pair<Epoch, std::uint64_t> version;  // with that of its mirrors
     std::vector<NodeId> members;
-    std::size_t needed_copies = 0;       // a majority, less the copies that removed nodes may have taken with them
+    std::size_t needed_replicas = 0;     // a majority, less the copies that removed nodes may have taken with them
     std::vector<std::size_t> confirmed;  // publishes
   };
 

@@ -65,14 +65,14 @@ void StampChecks::check_fence(const Member& member, const mirror::ReplicationMes
 
 // An owner only removes messages of former epochs, so a copy that has caught up with it has all that are left.
 void StampChecks::check_contents(const Member& member, const broker::QueueDefinition& queue) {
-  const mirror::Mirror* copy = member.host_of(queue).mirrors().find(queue.ref.id);
+  const mirror::Mirror* replica = member.host_of(queue).mirrors().find(queue.ref.id);
   const Member* owner = world_.running(queue.owner);
-  if (copy == nullptr || owner == nullptr || !owner->host_of(queue).has(queue.ref.id)) return;
-  if (copy->copy().trust != broker::Trust::verified || copy->copy().stamp.epoch != queue.ref.epoch) return;
+  if (replica == nullptr || owner == nullptr || !owner->host_of(queue).has(queue.ref.id)) return;
+  if (replica->replica().trust != broker::Trust::verified || replica->replica().stamp.epoch != queue.ref.epoch) return;
   const broker::QueueMessages& messages = owner->host_of(queue).queue(queue.ref.id).messages();
   if (messages.ref() != queue.ref) return;
   const broker::PositionSet older = messages.positions().below(broker::first_position(queue.ref.epoch));
-  if (const broker::PositionSet missing = older.without(positions_of(*copy)); !missing.empty())
+  if (const broker::PositionSet missing = older.without(positions_of(*replica)); !missing.empty())
     world_.sim_.fail("a copy with the stamp of an epoch has the messages of former ones", "{} lacks {} of {}",
                      member.identity.name, missing.count(), queue.name);
 }

@@ -4,7 +4,7 @@
 
 #include "broker/catalog/assignment/members.hpp"
 #include "broker/catalog/assignment/partitions.hpp"
-#include "tests/sim/cluster/losses/copy_ledger.hpp"
+#include "tests/sim/cluster/losses/replica_ledger.hpp"
 #include "tests/sim/cluster/swarm/queue_watch.hpp"
 
 namespace warren::sim::multi_node::swarm {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "broker/catalog/assignment/members.hpp"
-#include "tests/sim/cluster/losses/copy_ledger.hpp"
+#include "tests/sim/cluster/losses/replica_ledger.hpp"
 #include "tests/sim/cluster/swarm/balance.hpp"
 #include "tests/sim/cluster/world.hpp"
 
@@ -26,8 +26,8 @@ bool may_stay_full(const broker::QueueDefinition& queue, const broker::QueueStat
 bool are_majorities_in_sync(const broker::Catalog& catalog) {
   bool is_any_behind = false;
   catalog.for_each_queue_and_partition(catalog.find_vhost("/")->id, [&](const broker::QueueDefinition& queue) {
-    const std::size_t current_copies = 1 + queue.in_sync.size();
-    is_any_behind |= queue.has_members() && current_copies < broker::majority_of(queue);
+    const std::size_t current_replicas = 1 + queue.in_sync.size();
+    is_any_behind |= queue.has_members() && current_replicas < broker::majority_of(queue);
   });
   return !is_any_behind;
 }

@@ -1,4 +1,4 @@
-#include "mirror/retained_copies.hpp"
+#include "mirror/retained_replicas.hpp"
 
 #include <doctest/doctest.h>
 
@@ -9,7 +9,7 @@
 #include "tests/broker/queue/queue_fixture.hpp"
 #include "tests/broker/session/surroundings.hpp"
 
-namespace warren::retained_copies_test {
+namespace warren::retained_replicas_test {
 
 using namespace warren::mirror;
 using broker::Trust;
@@ -21,7 +21,9 @@ constexpr NodeId kThird{3};
 constexpr QueueRef kQueue{QueueId(7), Epoch(2)};
 const Position kLastOld = broker::first_position(kQueue.epoch) - 1;
 
-broker::CopyState state_at(std::uint64_t batch, Trust trust = Trust::unverified) { return {{Epoch(1), batch}, trust}; }
+broker::ReplicaState state_at(std::uint64_t batch, Trust trust = Trust::unverified) {
+  return {{Epoch(1), batch}, trust};
+}
 
 // Node 1 of three has won the election of a classic queue.
 struct Winner : broker::session::testing::SessionFixture {
@@ -41,7 +43,7 @@ struct Winner : broker::session::testing::SessionFixture {
     messages.load(std::move(contents));
   }
   // Returns the gaps of the third node's copy.
-  std::vector<Position> win_without_third(const broker::CopyState& own, Position complete_below = 1) {
+  std::vector<Position> win_without_third(const broker::ReplicaState& own, Position complete_below = 1) {
     queue.retained.edit() = with_unmerged(queue, std::vector{kThird}, own, messages, complete_below);
     CHECK(with_unmerged(queue, std::vector{kThird}, own, messages, complete_below) == *queue.retained);
     return queue.retained->unmerged.at(0).gaps;
@@ -69,7 +71,7 @@ struct Winner : broker::session::testing::SessionFixture {
     return answer(RepairResponse{request.repair_id, writer.take_for_peers()});
   }
   bool has_released_all() const {
-    return !proposals.empty() && std::get<broker::SetRetained>(proposals.back().command).copies.empty();
+    return !proposals.empty() && std::get<broker::SetRetained>(proposals.back().command).replicas.empty();
   }
 
   broker::QueueDefinition queue;
@@ -78,7 +80,7 @@ struct Winner : broker::session::testing::SessionFixture {
   ReplicationId last_id = 0;
   const std::size_t merge_bytes = 32 << 20;
   MergeTurns turns{merge_bytes};
-  CopyRelease release{{}, last_id, turns};
+  ReplicaRelease release{{}, last_id, turns};
   std::uint64_t last_write = 0;
   std::uint64_t durable_write = 0;
   const std::vector<NodeId>* repair_sources = nullptr;
@@ -99,7 +101,7 @@ TEST_CASE_FIXTURE(Winner, "the gaps of a damaged winner are few, and cover all t
   std::vector<Position> even;
   for (Position position = 2; position <= 200; position += 2) even.push_back(position);
   have(even);
-  CHECK(win_without_third(state_at(5, Trust::damaged)).size() == 2 * broker::UnmergedCopy::kGapsMax);
+  CHECK(win_without_third(state_at(5, Trust::damaged)).size() == 2 * broker::UnmergedReplica::kGapsMax);
   const MergeSource source = merge_source_of(queue.retained->unmerged.front(), state_at(1)).value();
   for (const Position position : even) CHECK(source.wanted.contains(position - 1));
 }
@@ -171,4 +173,4 @@ TEST_CASE_FIXTURE(Winner, "no former mirror is released while a chunk is under r
   CHECK(has_released_all());
 }
 
-}  // namespace warren::retained_copies_test
+}  // namespace warren::retained_replicas_test

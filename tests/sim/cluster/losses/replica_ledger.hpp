@@ -28,7 +28,7 @@ struct MessageKey {
 // Returns the number with which the body begins.
 std::size_t number_of(const broker::Message& message);
 
-enum class CopyFate : std::uint8_t {
+enum class ReplicaFate : std::uint8_t {
   intact,
   unsynced,   // a crash has taken it before it was durable
   released,   // its node has erased it after the queue had moved on to other copies
@@ -38,21 +38,21 @@ enum class CopyFate : std::uint8_t {
   erased,     // by its node, for any other reason
 };
 
-class CopyLedger {
+class ReplicaLedger {
  public:
   // A copy has just ended, although no owner has removed the message.
-  struct EndedCopy {
+  struct EndedReplica {
     MessageKey message;
     bool is_dropped_early = false;  // by a former mirror whose successors are not in sync
   };
-  using EndedCopies = std::vector<EndedCopy>;
+  using EndedReplicas = std::vector<EndedReplica>;
 
   // Requires: the context outlives this.
-  explicit CopyLedger(const SimContext& sim) : sim_(sim) {}
+  explicit ReplicaLedger(const SimContext& sim) : sim_(sim) {}
 
   // Call after every step, before its effects are carried out.
-  EndedCopies on_step(const Member& member, ShardIndex index, const shard::ShardEffects& effects);
-  EndedCopies on_recovery(const Member& member, const shard::RecoveredNode& recovered);
+  EndedReplicas on_step(const Member& member, ShardIndex index, const shard::ShardEffects& effects);
+  EndedReplicas on_recovery(const Member& member, const shard::RecoveredNode& recovered);
   // Call with each new version of a queue's mirrors.
   void on_assignment(const broker::QueueDefinition& queue);
   // The queue no longer relies on its former mirrors, for example because it has no mirror policy.
@@ -66,9 +66,9 @@ class CopyLedger {
 
   // `intact` if a copy is, and otherwise the fate of the copy that has ended last. Unsynced and released copies do not
   // count, so `unsynced` means that there was no other one.
-  CopyFate fate_of(const MessageKey& message) const;
-  std::size_t intact_copies(const MessageKey& message) const;
-  bool has_copy(const MessageKey& message, CopyFate fate) const;
+  ReplicaFate fate_of(const MessageKey& message) const;
+  std::size_t intact_replicas(const MessageKey& message) const;
+  bool has_replica(const MessageKey& message, ReplicaFate fate) const;
   // Returns the messages that the node's disk has at these positions of the queue.
   std::set<MessageKey> messages_at(NodeId node, QueueId queue, const broker::PositionSet& positions) const;
   // Lists its copies, for the report of a violation.
@@ -77,10 +77,10 @@ class CopyLedger {
  private:
   using Place = std::tuple<NodeId, QueueId, Position>;
   struct History;
-  struct Copy {
+  struct Replica {
     Place place;
     History* message = nullptr;
-    CopyFate fate = CopyFate::intact;
+    ReplicaFate fate = ReplicaFate::intact;
     Micros since = 0;                            // it has had this fate
     Epoch ended_in = {};                         // of its queue, when this class learned of its end
     bool is_spare = false;                       // the queue has moved on to other copies
@@ -88,7 +88,7 @@ class CopyLedger {
   };
   struct History {
     MessageKey key;
-    std::map<Place, Copy> copies = {};
+    std::map<Place, Replica> replicas = {};
     bool is_removed = false;  // by a serving owner, or with its queue
   };
   // The queues that a shard served when its step began.
@@ -99,13 +99,13 @@ class CopyLedger {
 
   void on_written(const Place& place, std::optional<broker::ChunkKey> chunk, const broker::Message& message,
                   const broker::Catalog& catalog);
-  void on_removed(const Member& member, ShardIndex index, const broker::WalRecord& record, EndedCopies& ended);
-  void end(Copy& copy, CopyFate fate, Micros at);
-  void for_each_copy_on(NodeId node, const std::function<void(Copy&)>& visit);
+  void on_removed(const Member& member, ShardIndex index, const broker::WalRecord& record, EndedReplicas& ended);
+  void end(Replica& replica, ReplicaFate fate, Micros at);
+  void for_each_replica_on(NodeId node, const std::function<void(Replica&)>& visit);
 
   const SimContext& sim_;
   std::map<MessageKey, History> messages_;
-  std::map<Place, Copy*> places_;        // the last copy at each
+  std::map<Place, Replica*> places_;     // the last copy at each
   std::map<NodeId, Micros> damaged_at_;  // since their last recoveries
   std::map<NodeId, Micros> chunks_damaged_at_;
   std::map<QueueId, Epoch> epochs_;

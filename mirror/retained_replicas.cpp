@@ -1,4 +1,4 @@
-#include "mirror/retained_copies.hpp"
+#include "mirror/retained_replicas.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -15,7 +15,7 @@ namespace warren::mirror {
 
 using broker::PositionRange;
 using broker::PositionSet;
-using broker::UnmergedCopy;
+using broker::UnmergedReplica;
 
 namespace {
 
@@ -24,13 +24,14 @@ constexpr Instant kAskUnmergedEach_ms = 1000;
 // A release that waits for a disk looks again after this time.
 constexpr Instant kAwaitDisk_ms = 20;
 
-broker::Stamp stamp_of(const UnmergedCopy& copy) {
-  return copy.stamp ? broker::Stamp{copy.stamp->epoch, copy.stamp->batch} : broker::Stamp();
+broker::Stamp stamp_of(const UnmergedReplica& replica) {
+  return replica.stamp ? broker::Stamp{replica.stamp->epoch, replica.stamp->batch} : broker::Stamp();
 }
 
-std::vector<PositionRange> gaps_of(const UnmergedCopy& copy) {
+std::vector<PositionRange> gaps_of(const UnmergedReplica& replica) {
   std::vector<PositionRange> gaps;
-  for (std::size_t at = 0; at + 1 < copy.gaps.size(); at += 2) gaps.push_back({copy.gaps[at], copy.gaps[at + 1]});
+  for (std::size_t at = 0; at + 1 < replica.gaps.size(); at += 2)
+    gaps.push_back({replica.gaps[at], replica.gaps[at + 1]});
   return gaps;
 }
 
@@ -41,7 +42,7 @@ std::vector<Position> joined_gaps(const std::vector<PositionRange>& gaps) {
   std::vector<PositionRange> between;
   for (std::size_t at = 1; at < gaps.size(); ++at) between.push_back({gaps[at - 1].last, gaps[at].first});
   std::ranges::stable_sort(between, std::greater{}, [](const PositionRange& one) { return one.last - one.first; });
-  between.resize(std::min(between.size(), UnmergedCopy::kGapsMax - 1));
+  between.resize(std::min(between.size(), UnmergedReplica::kGapsMax - 1));
   std::vector<Position> bounds{gaps.front().first, gaps.back().last};
   for (const PositionRange& one : between) bounds.insert(bounds.end(), {one.first, one.last});
   std::ranges::sort(bounds);
@@ -54,8 +55,8 @@ std::vector<PositionRange> find_gaps(const broker::QueueMessages& messages, bool
       PositionSet::all_from(from).below(broker::first_position(messages.ref().epoch)).without(messages.positions());
   std::vector<PositionRange> gaps = lacking.ranges();
   // An undamaged copy can have lost only its last writes. Its other gaps are removed messages.
-  if (!has_damage && gaps.size() > UnmergedCopy::kGapsMax)
-    gaps.erase(gaps.begin(), gaps.end() - UnmergedCopy::kGapsMax);
+  if (!has_damage && gaps.size() > UnmergedReplica::kGapsMax)
+    gaps.erase(gaps.begin(), gaps.end() - UnmergedReplica::kGapsMax);
   return gaps;
 }
 
@@ -90,43 +91,43 @@ bool is_replaced(const broker::Catalog& catalog, const broker::QueueDefinition& 
 
 // ---- elections ----
 
-broker::RetainedCopies with_unmerged(const broker::QueueDefinition& queue, std::span<const NodeId> nodes,
-                                     const broker::CopyState& own, const broker::QueueMessages& messages,
-                                     Position complete_below) {
+broker::RetainedReplicas with_unmerged(const broker::QueueDefinition& queue, std::span<const NodeId> nodes,
+                                       const broker::ReplicaState& own, const broker::QueueMessages& messages,
+                                       Position complete_below) {
   const bool has_damage = own.trust == broker::Trust::damaged;
   const broker::Stamp stamp = has_damage ? broker::Stamp() : own.stamp;
-  broker::RetainedCopies copies = *queue.retained;
+  broker::RetainedReplicas replicas = *queue.retained;
   for (const NodeId node : nodes) {
-    auto copy = std::ranges::find(copies.unmerged, node, &UnmergedCopy::node);
-    if (copy == copies.unmerged.end())
-      copy = copies.unmerged.insert(copy, {node});
-    else if (!has_damage && stamp >= stamp_of(*copy))
+    auto replica = std::ranges::find(replicas.unmerged, node, &UnmergedReplica::node);
+    if (replica == replicas.unmerged.end())
+      replica = replicas.unmerged.insert(replica, {node});
+    else if (!has_damage && stamp >= stamp_of(*replica))
       continue;  // The copy has got nothing since the earlier election, so the new gaps are removed messages.
-    std::vector<PositionRange> gaps = gaps_of(*copy);
+    std::vector<PositionRange> gaps = gaps_of(*replica);
     std::ranges::copy(find_gaps(messages, has_damage, complete_below), std::back_inserter(gaps));
-    *copy = {node, {}, joined_gaps(PositionSet::from_ranges(std::move(gaps)).ranges())};
-    if (stamp.epoch) copy->stamp = {stamp.epoch, stamp.batch};
+    *replica = {node, {}, joined_gaps(PositionSet::from_ranges(std::move(gaps)).ranges())};
+    if (stamp.epoch) replica->stamp = {stamp.epoch, stamp.batch};
   }
   // The record of a queue has room for one entry for each node.
-  copies.awaited.resize(std::min(copies.awaited.size(), limits::kNodesMax - copies.unmerged.size()));
-  return copies;
+  replicas.awaited.resize(std::min(replicas.awaited.size(), limits::kNodesMax - replicas.unmerged.size()));
+  return replicas;
 }
 
-broker::RetainedCopies with_awaited(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
-                                    std::span<const NodeId> nodes) {
-  broker::RetainedCopies copies = *queue.retained;
-  if (catalog.feature_level() < kRetainedCopies.level || !queue.survives_restart()) return copies;
+broker::RetainedReplicas with_awaited(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
+                                      std::span<const NodeId> nodes) {
+  broker::RetainedReplicas replicas = *queue.retained;
+  if (catalog.feature_level() < kRetainedReplicas.level || !queue.survives_restart()) return replicas;
   for (const NodeId node : nodes) {
     if (catalog.node_reachable(node) || !queue.is_stored_on(node)) continue;
-    const bool has_room = copies.unmerged.size() + copies.awaited.size() < limits::kNodesMax;
-    if (has_room && !contains(copies.awaited, node)) copies.awaited.push_back(node);
+    const bool has_room = replicas.unmerged.size() + replicas.awaited.size() < limits::kNodesMax;
+    if (has_room && !contains(replicas.awaited, node)) replicas.awaited.push_back(node);
   }
-  return copies;
+  return replicas;
 }
 
-std::optional<MergeSource> merge_source_of(const UnmergedCopy& copy, const broker::CopyState& state) {
-  if (copy.stamp && state.stamp <= stamp_of(copy)) return std::nullopt;
-  return MergeSource{copy.node, PositionSet::from_ranges(gaps_of(copy))};
+std::optional<MergeSource> merge_source_of(const UnmergedReplica& replica, const broker::ReplicaState& state) {
+  if (replica.stamp && state.stamp <= stamp_of(replica)) return std::nullopt;
+  return MergeSource{replica.node, PositionSet::from_ranges(gaps_of(replica))};
 }
 
 bool ProposalTimer::is_due(const broker::QueueDefinition& queue, Instant now) {
@@ -138,26 +139,26 @@ bool ProposalTimer::is_due(const broker::QueueDefinition& queue, Instant now) {
 
 // ---- a serving owner ----
 
-bool CopyRelease::on(NodeId from, const ReplicationBody& reply, const Now& now) {
+bool ReplicaRelease::on(NodeId from, const ReplicationBody& reply, const Now& now) {
   if (examination_ == nullptr || examination_->node != from) return false;
-  if (const auto* answer = std::get_if<StampResponse>(&reply)) examination_->state = answer->copy;
+  if (const auto* answer = std::get_if<StampResponse>(&reply)) examination_->state = answer->replica;
   if (!examination_->merge) return true;
   if (const auto* positions = std::get_if<MirrorPositions>(&reply)) examination_->merge->on(from, *positions);
   if (const auto* messages = std::get_if<RepairResponse>(&reply)) examination_->merge->on(from, *messages, now);
   return true;
 }
 
-void CopyRelease::on_peer_changed(NodeId node) {
+void ReplicaRelease::on_peer_changed(NodeId node) {
   if (examination_ != nullptr && examination_->node == node) examination_.reset();
 }
 
-std::vector<broker::QueuedMessage> CopyRelease::step(const ServingOwner& owner, Instant now,
-                                                     std::vector<OutboundReplication>& outbound,
-                                                     broker::OwnerProposals proposals) {
+std::vector<broker::QueuedMessage> ReplicaRelease::step(const ServingOwner& owner, Instant now,
+                                                        std::vector<OutboundReplication>& outbound,
+                                                        broker::OwnerProposals proposals) {
   const broker::QueueDefinition& queue = owner.queue;
   deadline_ = kNever;
   std::erase_if(merged_, [&](NodeId node) { return !queue.retained->is_protected(node); });
-  if (!needs_election_) choose_copy(owner);
+  if (!needs_election_) choose_replica(owner);
   if (examination_ != nullptr)
     if (std::vector<broker::QueuedMessage> batch = examine(owner, now, outbound); !batch.empty()) return batch;
 
@@ -165,13 +166,14 @@ std::vector<broker::QueuedMessage> CopyRelease::step(const ServingOwner& owner, 
   const auto is_spare = [&](NodeId node) { return is_replaced(owner.catalog, queue, node); };
   const bool has_news = needs_election_ || releases_merged || owner.repair_sources != nullptr;
   if (!has_news && std::ranges::none_of(queue.retained->former_mirrors, is_spare)) return {};
-  broker::RetainedCopies rest = *queue.retained;
+  broker::RetainedReplicas rest = *queue.retained;
   if (owner.repair_sources != nullptr)
     rest = with_awaited(owner.catalog, queue, *owner.repair_sources);
   else
     std::erase_if(rest.former_mirrors, is_spare);
   const auto is_released = [&](NodeId node) { return releases_merged && contains(merged_, node); };
-  std::size_t released = std::erase_if(rest.unmerged, [&](const UnmergedCopy& copy) { return is_released(copy.node); });
+  std::size_t released =
+      std::erase_if(rest.unmerged, [&](const UnmergedReplica& replica) { return is_released(replica.node); });
   released +=
       std::erase_if(rest.awaited, [&](NodeId node) { return is_released(node) && !may_have_forgotten_repair(owner); });
   if (!needs_election_ && rest == *queue.retained) return {};
@@ -187,23 +189,24 @@ std::vector<broker::QueuedMessage> CopyRelease::step(const ServingOwner& owner, 
   return {};
 }
 
-void CopyRelease::choose_copy(const ServingOwner& owner) {
-  const broker::RetainedCopies& retained = *owner.queue.retained;
-  if (examination_ != nullptr && (examination_->copy ? std::ranges::count(retained.unmerged, *examination_->copy) != 0
-                                                     : contains(retained.awaited, examination_->node)))
+void ReplicaRelease::choose_replica(const ServingOwner& owner) {
+  const broker::RetainedReplicas& retained = *owner.queue.retained;
+  if (examination_ != nullptr &&
+      (examination_->replica ? std::ranges::count(retained.unmerged, *examination_->replica) != 0
+                             : contains(retained.awaited, examination_->node)))
     return;
   examination_.reset();
   for (const NodeId node : retained.protected_nodes()) {
     if (contains(merged_, node) || !owner.catalog.node_reachable(node)) continue;
     examination_ = std::make_unique<Examination>(Examination{node});
-    if (const UnmergedCopy* copy = retained.find_unmerged(node)) examination_->copy = *copy;
+    if (const UnmergedReplica* replica = retained.find_unmerged(node)) examination_->replica = *replica;
     return;
   }
 }
 
-std::vector<broker::QueuedMessage> CopyRelease::examine(const ServingOwner& owner, Instant now,
-                                                        std::vector<OutboundReplication>& outbound) {
-  auto& [node, copy, asks_at, state, merge] = *examination_;
+std::vector<broker::QueuedMessage> ReplicaRelease::examine(const ServingOwner& owner, Instant now,
+                                                           std::vector<OutboundReplication>& outbound) {
+  auto& [node, replica, asks_at, state, merge] = *examination_;
   if (!state && node != owner.queue.owner) {
     if (asks_at <= now) {
       outbound.push_back({node, {owner.queue.ref, StampRequest{}}});
@@ -213,7 +216,7 @@ std::vector<broker::QueuedMessage> CopyRelease::examine(const ServingOwner& owne
     return {};
   }
   if (!merge) {
-    std::optional<MergeSource> source = state && copy ? merge_source_of(*copy, *state) : std::nullopt;
+    std::optional<MergeSource> source = state && replica ? merge_source_of(*replica, *state) : std::nullopt;
     if (!source) {
       end_examination(now);
       return {};
@@ -244,7 +247,7 @@ std::vector<broker::QueuedMessage> CopyRelease::examine(const ServingOwner& owne
   return batch;
 }
 
-void CopyRelease::end_examination(Instant now) {
+void ReplicaRelease::end_examination(Instant now) {
   merged_.push_back(examination_->node);
   merged_end_.reset();
   examination_.reset();
@@ -252,7 +255,7 @@ void CopyRelease::end_examination(Instant now) {
 }
 
 // Until the merged messages are on this disk and on the in-sync mirrors, the next owner may lack them again.
-bool CopyRelease::are_merged_messages_safe(const ServingOwner& owner, Instant now) {
+bool ReplicaRelease::are_merged_messages_safe(const ServingOwner& owner, Instant now) {
   const Replicator* replicator = owner.replicator;
   if (!merged_end_) merged_end_ = {owner.last_write, replicator == nullptr ? 0 : replicator->last_batch_index()};
   if (owner.durable_write < merged_end_->write) {

@@ -26,22 +26,22 @@ class Replicator;
 // Returns the queue's retained replicas, with `nodes` listed as unmerged because they missed an election. `own` and
 // `messages` describe the winner's replica, which below `complete_below` lacks only removed messages. Idempotent: once
 // the catalog contains the result, another call returns the same result.
-broker::RetainedCopies with_unmerged(const broker::QueueDefinition& queue, std::span<const NodeId> nodes,
-                                     const broker::CopyState& own, const broker::QueueMessages& messages,
-                                     Position complete_below);
+broker::RetainedReplicas with_unmerged(const broker::QueueDefinition& queue, std::span<const NodeId> nodes,
+                                       const broker::ReplicaState& own, const broker::QueueMessages& messages,
+                                       Position complete_below);
 
 // Returns the queue's retained replicas for the time in which an election or chunk repair waits for `nodes` because of
 // damage. The unreachable ones are listed as awaited, so that no operator command discards their
 // data unnoticed.
-broker::RetainedCopies with_awaited(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
-                                    std::span<const NodeId> nodes);
+broker::RetainedReplicas with_awaited(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
+                                      std::span<const NodeId> nodes);
 
 // Maps each queue with a chunk under repair to the only nodes that may still hold that chunk's messages.
 using OpenRepairs = std::map<QueueId, std::vector<NodeId>>;
 
 // Returns the positions to fetch from an unmerged replica, given the state that it reported. None if the replica cannot
 // hold any message that the owner lacks.
-std::optional<MergeSource> merge_source_of(const broker::UnmergedCopy& copy, const broker::CopyState& state);
+std::optional<MergeSource> merge_source_of(const broker::UnmergedReplica& replica, const broker::ReplicaState& state);
 
 // Limits how often a proposal is repeated while the catalog does not show its effect yet.
 class ProposalTimer {
@@ -56,7 +56,7 @@ class ProposalTimer {
   Instant repeats_at_ = 0;
 };
 
-// The input of one step of a CopyRelease. Requires: the referenced objects outlive the call.
+// The input of one step of a ReplicaRelease. Requires: the referenced objects outlive the call.
 struct ServingOwner {
   const broker::Catalog& catalog;
   const broker::QueueDefinition& queue;  // its owner is this node
@@ -80,11 +80,11 @@ struct ServingOwner {
 //                                                               them; then it is released
 //
 // A stream has already assigned the offsets of those messages to others, so it appends them and needs no new epoch.
-class CopyRelease {
+class ReplicaRelease {
  public:
   // `merged`: the unmerged replicas whose messages the candidate has already fetched. Requires: `last_id` is the
   // shard's counter of replication ids, and outlives this.
-  CopyRelease(std::vector<NodeId> merged, ReplicationId& last_id, MergeTurns& turns)
+  ReplicaRelease(std::vector<NodeId> merged, ReplicationId& last_id, MergeTurns& turns)
       : last_id_(last_id), turns_(turns), merged_(std::move(merged)) {}
 
   // Handles a reply, and returns whether it came from the replica that is being examined. If so, step() must follow.
@@ -102,10 +102,10 @@ class CopyRelease {
  private:
   struct Examination {
     NodeId node;
-    std::optional<broker::UnmergedCopy> copy = {};  // none: the replica is only awaited
-    Instant asks_at = 0;                            // when to send the next StampRequest
-    std::optional<broker::CopyState> state = {};    // the replica's answer to the StampRequest
-    std::optional<Merge> merge = {};                // started only once `state` is known
+    std::optional<broker::UnmergedReplica> replica = {};  // none: the replica is only awaited
+    Instant asks_at = 0;                                  // when to send the next StampRequest
+    std::optional<broker::ReplicaState> state = {};       // the replica's answer to the StampRequest
+    std::optional<Merge> merge = {};                      // started only once `state` is known
   };
   // The WAL write and the replication batch that must be durable for all merged messages to be safe.
   struct MergedEnd {
@@ -113,7 +113,7 @@ class CopyRelease {
     std::uint64_t batch = 0;
   };
 
-  void choose_copy(const ServingOwner& owner);
+  void choose_replica(const ServingOwner& owner);
   // Requires: examination_.
   std::vector<broker::QueuedMessage> examine(const ServingOwner& owner, Instant now,
                                              std::vector<OutboundReplication>& outbound);
