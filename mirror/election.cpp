@@ -9,7 +9,7 @@
 namespace warren::mirror {
 namespace {
 
-// A StampRequest is repeated after this time.
+// A VersionRequest is repeated after this time.
 constexpr Instant kRepeatAfter_ms = 1000;
 
 }  // namespace
@@ -82,7 +82,7 @@ void Election::ask(const Candidacy& candidacy, const std::vector<NodeId>& others
     const auto [asked, is_first] = asked_at_.try_emplace(node, now);
     if (is_first || now >= asked->second + kRepeatAfter_ms) {
       asked->second = now;
-      effects.outbound_replication.push_back({node, {candidacy.queue.ref, StampRequest{}}});
+      effects.outbound_replication.push_back({node, {candidacy.queue.ref, VersionRequest{}}});
     }
     deadline_ = std::min(deadline_, asked->second + kRepeatAfter_ms);
   }

@@ -50,7 +50,7 @@ class Election {
     deadline_ = now;
   }
 
-  void on(NodeId from, const StampResponse& response) { answers_[from] = response; }
+  void on(NodeId from, const VersionResponse& response) { answers_[from] = response; }
   // Call when messages to or from `node` were lost, or the node may have restarted. Its answer is discarded and
   // requested again, because a replica is no longer verified after a restart.
   void on_peer_changed(NodeId node);
@@ -79,8 +79,8 @@ class Election {
 
   Instant began_at_;
   Instant deadline_;
-  StampAnswers answers_;
-  std::map<NodeId, Instant> asked_at_;  // when the last StampRequest was sent to each node
+  VersionAnswers answers_;
+  std::map<NodeId, Instant> asked_at_;  // when the last VersionRequest was sent to each node
   ElectionWin win_;                     // the last decision that was a win
   ProposalTimer listing_;               // paces the proposals that list unmerged and awaited replicas in the catalog
   std::optional<NodeId> winner_;        // the node to which the candidate has conceded; never changes again

@@ -23,13 +23,13 @@ constexpr Instant kAwaitVote_ms = 200;
 
 struct Replica {
   NodeId node;
-  StampResponse state;
+  VersionResponse state;
 };
 
 // Everything that a decision depends on.
 struct Tally {
   const Candidacy& candidacy;
-  const StampAnswers& answers;
+  const VersionAnswers& answers;
   Instant began_at = 0;
   Instant now = 0;
   std::vector<Replica> replicas =
@@ -37,9 +37,9 @@ struct Tally {
   std::vector<NodeId> silent = {};  // the voters that have not answered
 };
 
-bool is_damaged(const StampResponse& state) { return state.replica.trust == Trust::damaged; }
+bool is_damaged(const VersionResponse& state) { return state.replica.trust == Trust::damaged; }
 
-bool is_verified(const StampResponse& state) { return state.replica.trust == Trust::verified; }
+bool is_verified(const VersionResponse& state) { return state.replica.trust == Trust::verified; }
 
 bool is_healthy(const broker::Catalog& catalog, NodeId id) {
   const broker::NodeDefinition* node = catalog.node(id);
@@ -99,7 +99,7 @@ NodeId node_of_best_replica(const broker::QueueDefinition& queue, const std::vec
   const bool is_beyond_repair =
       static_cast<std::size_t>(damaged) + queue.group->vacant_seats >= broker::majority_of(queue);
   const auto rank = [&](const Replica& one) {
-    return std::tuple(is_beyond_repair || !is_damaged(one.state), one.state.replica.stamp, !is_damaged(one.state));
+    return std::tuple(is_beyond_repair || !is_damaged(one.state), one.state.replica.version, !is_damaged(one.state));
   };
   // The first of equal ones, so that the candidate wins a tie.
   return std::ranges::max_element(replicas, {}, rank)->node;
@@ -118,9 +118,9 @@ Instant end_of_wait(const Tally& tally, const std::vector<NodeId>& nodes, Instan
 
 // An undamaged replica may have lost its last writes unnoticed, so a damaged one that is ahead is merged and not cut.
 void list_replicas_ahead(const std::vector<Replica>& replicas, ElectionWin& win) {
-  const StampResponse& own = replicas.front().state;
+  const VersionResponse& own = replicas.front().state;
   for (const Replica& replica : replicas)
-    if (!is_damaged(own) && replica.state.replica.stamp > own.replica.stamp) win.unmerged.push_back(replica.node);
+    if (!is_damaged(own) && replica.state.replica.version > own.replica.version) win.unmerged.push_back(replica.node);
 }
 
 // Lists the copies that may have messages which the winner by rule 2 lacks.
@@ -147,7 +147,7 @@ ElectionDecision decide_among_members(const Tally& tally) {
   // stamp covers the batch, and the stamp of `replica` is at least as high.
   const auto has_everything = [&](const Replica& replica) {
     return !is_damaged(replica.state) && is_majority([&](const Replica& other) {
-      return is_verified(other.state) && other.state.replica.stamp <= replica.state.replica.stamp;
+      return is_verified(other.state) && other.state.replica.version <= replica.state.replica.version;
     });
   };
   if (has_everything(replicas.front())) return ElectionWin{};
@@ -208,21 +208,21 @@ ElectionDecision decide_among_mirrors(const Tally& tally) {
   // A mirror that has restarted during a catch-up has later messages than its stamp covers, but not all before them.
   const auto has_last_message = [&](const Replica& replica) {
     return last < replica.state.known_end &&
-           (is_verified(replica.state) || replica.state.replica.stamp >= own.state.replica.stamp);
+           (is_verified(replica.state) || replica.state.replica.version >= own.state.replica.version);
   };
   // An in-sync mirror lacks only unconfirmed messages. Any other mirror may lack recent confirmed ones that this copy
   // still has, and those must not be given up to get older ones back. In doubt, the candidate wins and merges.
   const StoredInSync* stored = candidacy.last_in_sync;
   const auto was_in_sync = [&](const Replica& replica) {
     return stored != nullptr && contains(stored->nodes, replica.node) &&
-           replica.state.replica.stamp.epoch >= own.state.replica.stamp.epoch;
+           replica.state.replica.version.epoch >= own.state.replica.version.epoch;
   };
   const Replica* best = nullptr;
   for (const Replica& replica : std::span(replicas).subspan(1)) {
-    const broker::Stamp& stamp = replica.state.replica.stamp;
-    const bool is_better = has_damage ? stamp.epoch && (has_last_message(replica) || was_in_sync(replica))
-                                      : stamp > own.state.replica.stamp;
-    if (is_better && !is_damaged(replica.state) && (best == nullptr || stamp > best->state.replica.stamp))
+    const broker::ReplicaVersion& version = replica.state.replica.version;
+    const bool is_better = has_damage ? version.epoch && (has_last_message(replica) || was_in_sync(replica))
+                                      : version > own.state.replica.version;
+    if (is_better && !is_damaged(replica.state) && (best == nullptr || version > best->state.replica.version))
       best = &replica;
   }
   // A node that is still away may have a later copy than all these. A damaged owner waits long for it, unless a copy
@@ -265,7 +265,7 @@ std::vector<Replica> other_replicas(const Tally& tally) {
 const Replica* find_best_intact(const std::vector<Replica>& replicas) {
   const Replica* best = nullptr;
   for (const Replica& replica : replicas)
-    if (!is_damaged(replica.state) && (best == nullptr || replica.state.replica.stamp > best->state.replica.stamp))
+    if (!is_damaged(replica.state) && (best == nullptr || replica.state.replica.version > best->state.replica.version))
       best = &replica;
   return best;
 }
@@ -314,7 +314,7 @@ bool needs_election(const broker::Catalog& catalog, const broker::QueueDefinitio
          (catalog.node_count() > 1 && catalog.has_mirror_policy(queue.ref.id));
 }
 
-ElectionDecision decide_election(const Candidacy& candidacy, const StampAnswers& answers, Instant began_at,
+ElectionDecision decide_election(const Candidacy& candidacy, const VersionAnswers& answers, Instant began_at,
                                  Instant now) {
   const broker::QueueDefinition& queue = candidacy.queue;
   Tally tally{candidacy, answers, began_at, now, {{queue.owner, candidacy.own}}};
@@ -327,7 +327,7 @@ ElectionDecision decide_election(const Candidacy& candidacy, const StampAnswers&
   // No owner has served in this epoch or a later one yet. So such a stamp comes from a discarded generation, and says
   // nothing about the messages of this one.
   for (Replica& one : tally.replicas)
-    if (one.state.replica.stamp.epoch >= queue.ref.epoch) one.state.replica = broker::kDroppedReplica;
+    if (one.state.replica.version.epoch >= queue.ref.epoch) one.state.replica = broker::kDroppedReplica;
 
   ElectionDecision decision = queue.has_members() ? decide_among_members(tally) : decide_among_mirrors(tally);
   if (auto* win = std::get_if<ElectionWin>(&decision)) return plan_merge(tally, std::move(*win));

@@ -67,7 +67,7 @@ struct Candidacy {
   const broker::Catalog& catalog;
   const broker::QueueDefinition& queue;  // its owner is this node
   const broker::QueueMessages& messages;
-  StampResponse own;  // the state of the candidate's own replica
+  VersionResponse own;  // the state of the candidate's own replica
   const Absences& absences;
   // For a damaged replica of a classic queue: the in-sync set at the time this node's previous process ended. Null if
   // recovery could not determine it.
@@ -77,7 +77,7 @@ struct Candidacy {
 };
 
 // The answers to the candidate's StampRequests, by node.
-using StampAnswers = std::map<NodeId, StampResponse>;
+using VersionAnswers = std::map<NodeId, VersionResponse>;
 
 // The election is still open.
 struct ElectionWait {
@@ -107,7 +107,7 @@ bool needs_election(const broker::Catalog& catalog, const broker::QueueDefinitio
 
 // Decides an election that began at `began_at`. It guarantees that a replica which may hold a confirmed message that
 // the winner lacks is merged or listed. Requires: the queue's members are not suspended.
-ElectionDecision decide_election(const Candidacy& candidacy, const StampAnswers& answers, Instant began_at,
+ElectionDecision decide_election(const Candidacy& candidacy, const VersionAnswers& answers, Instant began_at,
                                  Instant now);
 
 }  // namespace warren::mirror

@@ -11,8 +11,8 @@
 //
 // Before that, a new owner may have to compare its replica with the other replicas (election.hpp):
 //
-//   StampRequest        ->
-//                       <-     StampResponse
+//   VersionRequest        ->
+//                       <-     VersionResponse
 //
 // Any replica asks the others for the messages of a chunk that it cannot read (shard/storage/chunk_repairs.hpp):
 //
@@ -39,7 +39,7 @@
 
 #include "base/ids.hpp"
 #include "broker/queue/storage/position_set.hpp"
-#include "broker/queue/storage/stamp.hpp"
+#include "broker/queue/storage/replica_version.hpp"
 #include "broker/queue/storage/wal_records.hpp"
 
 namespace warren::mirror {
@@ -97,12 +97,12 @@ struct ReplicationGap {
   bool is_disk_behind = false;  // the mirror's disk is overloaded, so the owner should pause before it restarts
 };
 
-struct StampRequest {};
+struct VersionRequest {};
 
 // A replica's answer in an election: how recent and how trustworthy it is. A mirror answers only once it is in the
 // epoch of the request. From then on it ignores former owners, so the answer stays true. For a classic queue, a node
 // without a mirror answers too, with kDroppedReplica.
-struct StampResponse {
+struct VersionResponse {
   broker::ReplicaState replica;
   bool has_stopped_in_order = false;  // the node's previous process shut down cleanly, so no write was cut off
   Position known_end = 0;             // the replica has received every confirmed message below this position
@@ -162,7 +162,7 @@ struct DigestResponse {
 
 using ReplicationBody = std::variant<StartReplication, ReplicationBatch, MirrorPositions, ReplicationAck,
                                      ReplicationGap, PositionsRequest, PositionsResponse, DigestRequest, DigestResponse,
-                                     StampRequest, StampResponse, RepairRequest, RepairResponse, MirrorKeys>;
+                                     VersionRequest, VersionResponse, RepairRequest, RepairResponse, MirrorKeys>;
 
 struct ReplicationMessage {
   QueueRef queue;  // with the epoch of the sender

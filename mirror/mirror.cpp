@@ -157,7 +157,7 @@ void Mirror::on(const ReplicationBatch& batch, const Now& now, MirrorEffects& ef
   gets_new_positions_ |= batch.completes;
   if (batch.completes) drop_stale([](const ChunkStart&) { return true; }, now, effects);
   flush(effects);
-  if (has_caught_up_) advance_stamp(batch, effects);
+  if (has_caught_up_) advance_version(batch, effects);
   // A batch without persistent messages needs no sync of its own.
   unacked_batches_.push_back({received_batch_, wrote_wal_ ? effects.next_write : positions_write_});
 }
@@ -165,16 +165,16 @@ void Mirror::on(const ReplicationBatch& batch, const Now& now, MirrorEffects& ef
 // The stamp is in the same WAL write as the batch, and so is durable when the batch is acknowledged. The stamp that
 // completes a catch-up needs a sync even if no message came with it: the owner may confirm inherited messages once a
 // majority has a stamp of its epoch, and the next election must find that stamp.
-void Mirror::advance_stamp(const ReplicationBatch& batch, MirrorEffects& effects) {
+void Mirror::advance_version(const ReplicationBatch& batch, MirrorEffects& effects) {
   replica_ = {{ref_.epoch, batch.index}, broker::Trust::verified};
   known_end_before_catch_up_.reset();
   wrote_wal_ |= durable_ && batch.completes;
-  if (wrote_wal_) effects.wal.stamp(ref_.id, replica_);
+  if (wrote_wal_) effects.wal.version(ref_.id, replica_);
 }
 
 void Mirror::mark_damaged(broker::WalRecordWriter& wal) {
   replica_.trust = broker::Trust::damaged;
-  if (durable_) wal.stamp(ref_.id, replica_);
+  if (durable_) wal.version(ref_.id, replica_);
   // Only a new catch-up may make the copy verified again, not the next batch of the present replication.
   set_epoch(ref_);
 }
@@ -184,8 +184,8 @@ void Mirror::mark_damaged(broker::WalRecordWriter& wal) {
 // new messages overtake the missing ones.
 Position Mirror::known_end() const {
   if (known_end_before_catch_up_) return *known_end_before_catch_up_;
-  const Position first = broker::first_position(replica_.stamp.epoch);
-  return broker::epoch_of(next_position_ - 1) == replica_.stamp.epoch ? std::max(first, next_position_) : first;
+  const Position first = broker::first_position(replica_.version.epoch);
+  return broker::epoch_of(next_position_ - 1) == replica_.version.epoch ? std::max(first, next_position_) : first;
 }
 
 bool Mirror::defer(const ReplicationBatch& batch) {

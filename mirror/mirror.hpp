@@ -93,7 +93,7 @@ class Mirror final : public broker::QueueMessages {
   const broker::ReplicaState& replica() const { return replica_; }
   // Records that this replica may lack messages that its stamp covers. The mark stays until a new catch-up completes.
   void mark_damaged(broker::WalRecordWriter& wal);
-  // The position below which this replica has received every confirmed message. Reported in StampResponse.
+  // The position below which this replica has received every confirmed message. Reported in VersionResponse.
   Position known_end() const;
 
   std::size_t message_count() const { return messages_.size(); }
@@ -174,7 +174,7 @@ class Mirror final : public broker::QueueMessages {
   void drop_stale(const Which& which, const Now& now, MirrorEffects& effects);
   void log_chunk_replacement(const ChunkStart& chunk, Position last, const Now& now, MirrorEffects& effects);
   void report_gap(ReplicationId replication_id, MirrorEffects& effects);
-  void advance_stamp(const ReplicationBatch& batch, MirrorEffects& effects);
+  void advance_version(const ReplicationBatch& batch, MirrorEffects& effects);
   void remove_message(MessageMap::iterator at);
   broker::Level level_of(const broker::QueuedMessage& queued) const {
     return broker::level_of(*queued.message, levels_);

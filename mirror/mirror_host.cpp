@@ -68,8 +68,8 @@ void MirrorHost::on_replication(NodeId from, const ReplicationMessage& message, 
     const broker::QueueDefinition* queue = catalog_.queue(message.queue.id);
     // An unmerged copy of any queue is asked until it answers, also if damage has left nothing of it.
     const bool is_awaited = queue != nullptr && (!queue->has_members() || !queue->retained->unmerged.empty());
-    if (std::holds_alternative<StampRequest>(message.content) && is_awaited)
-      effects.outbound_replication.push_back({from, {message.queue, StampResponse{broker::kDroppedReplica}}});
+    if (std::holds_alternative<VersionRequest>(message.content) && is_awaited)
+      effects.outbound_replication.push_back({from, {message.queue, VersionResponse{broker::kDroppedReplica}}});
     const auto* start = std::get_if<StartReplication>(&message.content);
     if (start != nullptr && queue != nullptr && !queue->retained->unmerged.empty())
       effects.outbound_replication.push_back({from, {message.queue, MirrorPositions{start->replication_id}}});
@@ -82,7 +82,7 @@ void MirrorHost::on_replication(NodeId from, const ReplicationMessage& message, 
   // A replica from a discarded generation is not trusted either, but says nothing about the disk.
   const broker::ReplicaState before = hosted->mirror.replica();
   const bool is_of_other_generation =
-      before.stamp.epoch && broker::offset_of(before.stamp.epoch) != catalog_.counters().epoch_offset;
+      before.version.epoch && broker::offset_of(before.version.epoch) != catalog_.counters().epoch_offset;
   const bool was_damaged = before.trust == broker::Trust::damaged && !is_of_other_generation;
   std::vector<ReplicationMessage> replies;
   MirrorEffects out{.wal = effects.wal,
@@ -96,9 +96,9 @@ void MirrorHost::on_replication(NodeId from, const ReplicationMessage& message, 
     hosted->mirror.on(*start, out);
   else if (const auto* batch = std::get_if<ReplicationBatch>(&message.content))
     hosted->mirror.on(*batch, now, out);
-  else if (std::holds_alternative<StampRequest>(message.content))
+  else if (std::holds_alternative<VersionRequest>(message.content))
     replies.push_back(
-        {message.queue, StampResponse{hosted->mirror.replica(), has_stopped_in_order_, hosted->mirror.known_end()}});
+        {message.queue, VersionResponse{hosted->mirror.replica(), has_stopped_in_order_, hosted->mirror.known_end()}});
   deferred_bytes_ -= std::exchange(hosted->deferred_bytes, hosted->mirror.deferred_bytes());
   deferred_bytes_ += hosted->deferred_bytes;
   if (was_damaged && hosted->mirror.replica().trust != broker::Trust::damaged) ++repaired_replicas_;

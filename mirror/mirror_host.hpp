@@ -54,7 +54,7 @@ class MirrorHost {
   // startup, which is often corrected soon afterwards. Without this, a promoted mirror would expire its messages early,
   // on all replicas.
   void follow_wall_clock(const Now& now);
-  // Whether this node's previous process shut down cleanly. Mirrors report this in elections (see StampResponse).
+  // Whether this node's previous process shut down cleanly. Mirrors report this in elections (see VersionResponse).
   void set_stopped_in_order(bool on) { has_stopped_in_order_ = on; }
   bool has_stopped_in_order() const { return has_stopped_in_order_; }
   // The number of damaged replicas that a catch-up has repaired since this process started.

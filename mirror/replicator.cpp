@@ -217,7 +217,7 @@ void Replicator::update_members(Instant now, ReplicatorEffects& effects) {
   // A change that was given up needs no second majority any more.
   if (was_changing && !quorum_.is_changing()) release_acked(effects);
   // The change counts the owner as a member that has everything, which is true only when its new stamp is on disk.
-  if (awaits_stamp()) return;
+  if (awaits_version()) return;
   if (const auto change = quorum_.take_proposal(mirrors_, confirmed_index_)) effects.proposals.add(*change);
 }
 

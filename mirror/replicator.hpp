@@ -85,7 +85,7 @@ class Replicator {
   // The candidate has won, and replication may start. `write`: the WAL write with the owner's new stamp; 0: none.
   void on_elected(std::uint64_t write) {
     is_candidate_ = false;
-    stamp_write_ = write;
+    version_write_ = write;
   }
 
   // Updates the list of mirrors and the in-sync set from the catalog's definition. `may_catch_up`: the policy lets new
@@ -147,7 +147,7 @@ class Replicator {
   }
   // Whether a membership change waits for the owner's stamp to become durable. If so, end_batch() must be called after
   // the next WAL fsync.
-  bool awaits_stamp() const { return quorum_.is_changing() && pending_confirms_.durable_write() < stamp_write_; }
+  bool awaits_version() const { return quorum_.is_changing() && pending_confirms_.durable_write() < version_write_; }
   // Releases all held confirms and events without waiting for mirrors. Used when the queue is deleted.
   void release_all(std::vector<broker::AddressedEvent>& out);
   // Rejects all publishes with pending confirms: this node no longer owns the queue, and cannot know whether the next
@@ -237,7 +237,7 @@ class Replicator {
   bool has_lost_majority_ = false;       // always false for a classic queue
   bool has_given_up_ = false;            // see set_given_up()
   bool is_candidate_ = false;            // the election is not won yet; all mirrors are disconnected
-  std::uint64_t stamp_write_ = 0;        // the WAL write with the owner's new stamp; see on_elected()
+  std::uint64_t version_write_ = 0;      // the WAL write with the owner's new stamp; see on_elected()
   bool may_catch_up_ = true;             // see is_catch_up_wanted()
   std::vector<MirrorProgress> mirrors_;  // one entry per mirror in the definition at mirrors_version_
   std::vector<NodeId> ever_caught_up_;   // nodes whose mirror had caught up in this epoch, each once

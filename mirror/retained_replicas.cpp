@@ -24,8 +24,9 @@ constexpr Instant kAskUnmergedEach_ms = 1000;
 // A release that waits for a disk looks again after this time.
 constexpr Instant kAwaitDisk_ms = 20;
 
-broker::Stamp stamp_of(const UnmergedReplica& replica) {
-  return replica.stamp ? broker::Stamp{replica.stamp->epoch, replica.stamp->batch} : broker::Stamp();
+broker::ReplicaVersion version_of(const UnmergedReplica& replica) {
+  return replica.version ? broker::ReplicaVersion{replica.version->epoch, replica.version->batch}
+                         : broker::ReplicaVersion();
 }
 
 std::vector<PositionRange> gaps_of(const UnmergedReplica& replica) {
@@ -95,18 +96,18 @@ broker::RetainedReplicas with_unmerged(const broker::QueueDefinition& queue, std
                                        const broker::ReplicaState& own, const broker::QueueMessages& messages,
                                        Position complete_below) {
   const bool has_damage = own.trust == broker::Trust::damaged;
-  const broker::Stamp stamp = has_damage ? broker::Stamp() : own.stamp;
+  const broker::ReplicaVersion version = has_damage ? broker::ReplicaVersion() : own.version;
   broker::RetainedReplicas replicas = *queue.retained;
   for (const NodeId node : nodes) {
     auto replica = std::ranges::find(replicas.unmerged, node, &UnmergedReplica::node);
     if (replica == replicas.unmerged.end())
       replica = replicas.unmerged.insert(replica, {node});
-    else if (!has_damage && stamp >= stamp_of(*replica))
+    else if (!has_damage && version >= version_of(*replica))
       continue;  // The copy has got nothing since the earlier election, so the new gaps are removed messages.
     std::vector<PositionRange> gaps = gaps_of(*replica);
     std::ranges::copy(find_gaps(messages, has_damage, complete_below), std::back_inserter(gaps));
     *replica = {node, {}, joined_gaps(PositionSet::from_ranges(std::move(gaps)).ranges())};
-    if (stamp.epoch) replica->stamp = {stamp.epoch, stamp.batch};
+    if (version.epoch) replica->version = {version.epoch, version.batch};
   }
   // The record of a queue has room for one entry for each node.
   replicas.awaited.resize(std::min(replicas.awaited.size(), limits::kNodesMax - replicas.unmerged.size()));
@@ -126,7 +127,7 @@ broker::RetainedReplicas with_awaited(const broker::Catalog& catalog, const brok
 }
 
 std::optional<MergeSource> merge_source_of(const UnmergedReplica& replica, const broker::ReplicaState& state) {
-  if (replica.stamp && state.stamp <= stamp_of(replica)) return std::nullopt;
+  if (replica.version && state.version <= version_of(replica)) return std::nullopt;
   return MergeSource{replica.node, PositionSet::from_ranges(gaps_of(replica))};
 }
 
@@ -141,7 +142,7 @@ bool ProposalTimer::is_due(const broker::QueueDefinition& queue, Instant now) {
 
 bool ReplicaRelease::on(NodeId from, const ReplicationBody& reply, const Now& now) {
   if (examination_ == nullptr || examination_->node != from) return false;
-  if (const auto* answer = std::get_if<StampResponse>(&reply)) examination_->state = answer->replica;
+  if (const auto* answer = std::get_if<VersionResponse>(&reply)) examination_->state = answer->replica;
   if (!examination_->merge) return true;
   if (const auto* positions = std::get_if<MirrorPositions>(&reply)) examination_->merge->on(from, *positions);
   if (const auto* messages = std::get_if<RepairResponse>(&reply)) examination_->merge->on(from, *messages, now);
@@ -209,7 +210,7 @@ std::vector<broker::QueuedMessage> ReplicaRelease::examine(const ServingOwner& o
   auto& [node, replica, asks_at, state, merge] = *examination_;
   if (!state && node != owner.queue.owner) {
     if (asks_at <= now) {
-      outbound.push_back({node, {owner.queue.ref, StampRequest{}}});
+      outbound.push_back({node, {owner.queue.ref, VersionRequest{}}});
       asks_at = now + kAskUnmergedEach_ms;
     }
     deadline_ = asks_at;

@@ -15,7 +15,7 @@
 #include "broker/catalog/catalog.hpp"
 #include "broker/queue/proposals.hpp"
 #include "broker/queue/storage/queue_messages.hpp"
-#include "broker/queue/storage/stamp.hpp"
+#include "broker/queue/storage/replica_version.hpp"
 #include "mirror/merge.hpp"
 #include "mirror/messages.hpp"
 
@@ -103,8 +103,8 @@ class ReplicaRelease {
   struct Examination {
     NodeId node;
     std::optional<broker::UnmergedReplica> replica = {};  // none: the replica is only awaited
-    Instant asks_at = 0;                                  // when to send the next StampRequest
-    std::optional<broker::ReplicaState> state = {};       // the replica's answer to the StampRequest
+    Instant asks_at = 0;                                  // when to send the next VersionRequest
+    std::optional<broker::ReplicaState> state = {};       // the replica's answer to the VersionRequest
     std::optional<Merge> merge = {};                      // started only once `state` is known
   };
   // The WAL write and the replication batch that must be durable for all merged messages to be safe.

@@ -339,14 +339,15 @@ CatalogActions CatalogReplica::set_peers(const broker::PeerStates& peers) {
 }
 
 // The definitions are proven current several times a second, so the sessions are visited only if one may be waiting.
-CatalogActions CatalogReplica::set_standing(const broker::Standing& standing, Instant now) {
-  const broker::Standing before = catalog_.standing();
-  catalog_.set_standing(standing);
+CatalogActions CatalogReplica::set_cluster_state(const broker::ClusterState& cluster_state, Instant now) {
+  const broker::ClusterState before = catalog_.cluster_state();
+  catalog_.set_cluster_state(cluster_state);
   const auto ends_wait = [&](broker::Activity activity) {
-    return before.must_await(activity, now) && !standing.must_await(activity, now);
+    return before.must_await(activity, now) && !cluster_state.must_await(activity, now);
   };
-  const bool has_lost_majority = standing.is_majority_lost && !before.is_majority_lost;
-  const bool has_left_minority = before.reported == broker::Situation::minority && standing.reported != before.reported;
+  const bool has_lost_majority = cluster_state.is_majority_lost && !before.is_majority_lost;
+  const bool has_left_minority =
+      before.reported == broker::ClusterMode::minority && cluster_state.reported != before.reported;
   if (ends_wait(broker::Activity::route) || ends_wait(broker::Activity::drop) || has_lost_majority || has_left_minority)
     return {EndWaits{}};
   return {};

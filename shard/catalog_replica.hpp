@@ -180,7 +180,7 @@ class CatalogReplica {
   // Records what this node has observed of its peers. An empty result means that the shard need not react.
   CatalogActions set_peers(const broker::PeerStates& peers);
 
-  CatalogActions set_standing(const broker::Standing& standing, Instant now);
+  CatalogActions set_cluster_state(const broker::ClusterState& cluster_state, Instant now);
   // Returns a copy of the catalog for other shards.
   std::shared_ptr<const broker::CatalogImage> image() const;
 

@@ -165,7 +165,7 @@ class Shard final : private CatalogFollower {
   void follow(const CatalogActions& actions) override;
   void replace_catalog(const broker::CatalogImage& image, std::vector<DivergentQueue> divergent) override;
   bool set_peer_states(const broker::PeerStates& peers) override;
-  void set_standing(const broker::Standing& standing) override;
+  void set_cluster_state(const broker::ClusterState& cluster_state) override;
   void release_held_batches() override { pending_.held_batches.release(catalog(), accept_batches()); }
 
   void execute(const StartQueues& action);

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "base/ids.hpp"
+#include "broker/catalog/cluster_mode.hpp"
 #include "broker/catalog/codec/catalog_image.hpp"
 #include "broker/catalog/peer_state.hpp"
-#include "broker/catalog/situation.hpp"
 #include "broker/definitions/commands.hpp"
 #include "broker/queue/effects.hpp"
 #include "broker/session/connection_counts.hpp"
@@ -55,7 +55,7 @@ struct ShardBatch {
   // What the node has observed of its peers. Set only if it has changed, and only within a node.
   std::optional<broker::PeerStates> peer_states = {};
   // What the node may do. Set only if it has changed, and only within a node.
-  std::optional<broker::Standing> standing = {};
+  std::optional<broker::ClusterState> cluster_state = {};
   // The nodes with failed or stalled disks. Set only if they have changed, and only within a node.
   std::optional<SickDisks> sick_disks = {};
   // Client counts for enforcing connection and channel limits. An ordinary shard sends its own counts; the controller
@@ -75,7 +75,7 @@ struct ShardBatch {
   bool empty() const {
     return catalog_image == nullptr && catalog_commands.empty() && replication.empty() && queue_commands.empty() &&
            session_events.empty() && history.empty() && session_messages.empty() && proposals.empty() &&
-           credit_bytes == 0 && !catalog_applied && !peer_alarms && !unreachable && !peer_states && !standing &&
+           credit_bytes == 0 && !catalog_applied && !peer_alarms && !unreachable && !peer_states && !cluster_state &&
            !sick_disks && !connections && !queue_sizes && replayed_keys.empty() && used_generation == 0;
   }
 };

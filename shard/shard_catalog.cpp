@@ -35,7 +35,9 @@ bool Shard::set_peer_states(const broker::PeerStates& peers) {
   return true;
 }
 
-void Shard::set_standing(const broker::Standing& standing) { follow(replica_.set_standing(standing, now_.instant_ms)); }
+void Shard::set_cluster_state(const broker::ClusterState& cluster_state) {
+  follow(replica_.set_cluster_state(cluster_state, now_.instant_ms));
+}
 
 // ---- actions ----
 

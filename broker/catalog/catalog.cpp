@@ -26,10 +26,10 @@ bool Catalog::is_awaited(const QueueDefinition& queue) const {
   return is_replicated && !peer(queue.owner).is_overdue;
 }
 
-void Catalog::set_standing(const Standing& standing) {
+void Catalog::set_cluster_state(const ClusterState& cluster_state) {
   // A new situation means that a node has come or gone, so a cached route may lead to a queue that is about to end.
-  if (standing.reported != standing_.reported) invalidate_caches();
-  standing_ = standing;
+  if (cluster_state.reported != cluster_state_.reported) invalidate_caches();
+  cluster_state_ = cluster_state;
 }
 
 }  // namespace warren::broker

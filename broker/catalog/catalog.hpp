@@ -2,9 +2,9 @@
 // its peers. Every shard has its own copy.
 #pragma once
 
+#include "broker/catalog/cluster_mode.hpp"
 #include "broker/catalog/peer_state.hpp"
 #include "broker/catalog/replicated_catalog.hpp"
-#include "broker/catalog/situation.hpp"
 #include "broker/queue/route_basis.hpp"
 
 namespace warren::broker {
@@ -29,19 +29,19 @@ class Catalog : public ReplicatedCatalog {
   bool is_awaited(const QueueDefinition& queue) const;
 
   // What this node may do at present. Invalidates cached routes if its situation changes.
-  void set_standing(const Standing& standing);
-  const Standing& standing() const { return standing_; }
+  void set_cluster_state(const ClusterState& cluster_state);
+  const ClusterState& cluster_state() const { return cluster_state_; }
 
   // The basis of a route that is found in this catalog now.
   RouteBasis route_basis(Instant now) const {
-    return standing_.is_stale(now) ? RouteBasis() : RouteBasis::current_in(counters().generations.current());
+    return cluster_state_.is_stale(now) ? RouteBasis() : RouteBasis::current_in(counters().generations.current());
   }
   // Why this catalog lacks a queue of a route with that basis.
   Absence explain_absence(RouteBasis route) const { return route.explain_absence(counters().generations.current()); }
 
  private:
   PeerStates peers_;
-  Standing standing_;
+  ClusterState cluster_state_;
 };
 
 }  // namespace warren::broker

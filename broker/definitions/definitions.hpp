@@ -191,7 +191,7 @@ struct ExchangeDefinition {
 // The former epochs of a mirrored queue, for the end of a partition (decision 24).
 struct EpochHistory {
   // The last epoch whose messages another side of a partition may have delivered too; zero: none.
-  Epoch contested = {};
+  Epoch last_split_epoch = {};
   // The last revision at which a command changed the owner, the epoch or the in-sync set; zero: none. A generation that
   // has missed this change may continue from a replica that lacks messages (shard/divergent/divergent_queue).
   Revision changed_revision = {};
@@ -243,17 +243,17 @@ struct QueueMove {
 struct UnmergedReplica {
   static constexpr std::size_t kGapsMax = 16;
 
-  // A replica's last batch, as in broker::Stamp.
-  struct WinnerStamp {
+  // A replica's last batch, as in broker::ReplicaVersion.
+  struct WinnerVersion {
     Epoch epoch;  // not zero
     std::uint64_t batch = 0;
-    friend bool operator==(const WinnerStamp&, const WinnerStamp&) = default;
+    friend bool operator==(const WinnerVersion&, const WinnerVersion&) = default;
   };
 
   NodeId node;
   // Only a replica with a higher stamp can hold more than the winner. None: the winner was damaged or had no stamp, so
   // any replica can.
-  std::optional<WinnerStamp> stamp = {};
+  std::optional<WinnerVersion> version = {};
   // The first and the last position of each range that the winner lacked, ascending. Not empty.
   std::vector<Position> gaps = {};
   friend bool operator==(const UnmergedReplica&, const UnmergedReplica&) = default;

@@ -148,9 +148,9 @@ void Session::begin_close(SessionContext& context) {
 
 // The client gets its answer even if the queues can be deleted only when a majority is back.
 void Session::close_unless_cleanup_is_near(SessionContext& context) {
-  const Standing& standing = context.catalog.standing();
+  const ClusterState& cluster_state = context.catalog.cluster_state();
   const Instant now = context.now.instant_ms;
-  if (!standing.allows(Activity::clean_up, now) && !standing.must_await(Activity::clean_up, now))
+  if (!cluster_state.allows(Activity::clean_up, now) && !cluster_state.must_await(Activity::clean_up, now))
     send_close_ok(context);
 }
 

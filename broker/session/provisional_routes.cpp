@@ -14,7 +14,7 @@ constexpr std::uint64_t kRouteUnits = 50;
 constexpr std::uint64_t kTargetUnits = 20;
 
 bool are_routes_final(const SessionContext& context) {
-  return !context.catalog.standing().must_await(Activity::drop, context.now.instant_ms);
+  return !context.catalog.cluster_state().must_await(Activity::drop, context.now.instant_ms);
 }
 
 }  // namespace

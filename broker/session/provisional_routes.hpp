@@ -55,8 +55,8 @@ struct Rerouted {
 
 // Whether a confirm for a message that has reached a queue must wait for its final route. It need not while no disc
 // node is in sight, or the missing nodes seem to have ended, because then the definitions have probably not changed.
-inline bool withholds_confirms(const Standing& standing) {
-  return standing.has_disc_node && !standing.is_majority_lost;
+inline bool withholds_confirms(const ClusterState& cluster_state) {
+  return cluster_state.has_disc_node && !cluster_state.is_majority_lost;
 }
 
 // Sends the message to the added queues. Sequence 0: no confirm is requested.

@@ -93,16 +93,16 @@ ClusterShape ClusterView::shape() const {
   return shape;
 }
 
-broker::Situation ClusterView::situation() const {
-  if (!is_majority_reachable()) return broker::Situation::minority;
+broker::ClusterMode ClusterView::cluster_mode() const {
+  if (!is_majority_reachable()) return broker::ClusterMode::minority;
   if (const broker::NodeDefinition* other = is_only_voter() ? catalog.node(partner()) : nullptr;
       other != nullptr && !other->running)
-    return broker::Situation::pair_survivor;
-  return is_disc_alive ? broker::Situation::majority : broker::Situation::no_disc_node;
+    return broker::ClusterMode::pair_survivor;
+  return is_disc_alive ? broker::ClusterMode::majority : broker::ClusterMode::no_disc_node;
 }
 
 bool ClusterView::allows(broker::Activity activity) const {
-  return broker::Standing{situation(), is_disc_alive}.allows(activity, 0);
+  return broker::ClusterState{cluster_mode(), is_disc_alive}.allows(activity, 0);
 }
 
 }  // namespace warren::cluster

@@ -86,7 +86,7 @@ struct ClusterView {
   // What this node does if the nodes that it cannot reach stay away.
   Outlook outlook() const { return shape().outlook(identity.self); }
   // This node's situation as far as it follows from the nodes that it reaches; never `unsure`.
-  broker::Situation situation() const;
+  broker::ClusterMode cluster_mode() const;
   // Whether that situation allows the activity. Requires: the activity is fail_over, clean_up or change_definitions,
   // whose permits do not depend on being unsure, because Raft decides.
   bool allows(broker::Activity activity) const;

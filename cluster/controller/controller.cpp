@@ -22,26 +22,26 @@ Instant Controller::deadline() const {
       {parts_.raft_driver.deadline(), has_peers ? parts_.liveness.deadline() : kNever, dispatcher_.next_update_at()});
 }
 
-broker::Standing Controller::standing(Instant now) const {
+broker::ClusterState Controller::cluster_state(Instant now) const {
   const ClusterView cluster = view();
-  const broker::Situation situation = cluster.situation();
-  return {.reported = situation,
+  const broker::ClusterMode cluster_mode = cluster.cluster_mode();
+  return {.reported = cluster_mode,
           .has_disc_node = cluster.is_disc_alive,
           .is_stalled = may_be_replaced(now),
           .current_until = parts_.freshness.current_until(),
           .is_stale_for_long = parts_.freshness.is_stale_for_long(),
-          .is_majority_lost = situation == broker::Situation::minority && !cluster.may_regain_quorum() &&
+          .is_majority_lost = cluster_mode == broker::ClusterMode::minority && !cluster.may_regain_quorum() &&
                               !cluster.outages.is_loss_recent(now),
-          .will_continue_alone = situation == broker::Situation::minority && continues_alone(cluster.outlook()),
+          .will_continue_alone = cluster_mode == broker::ClusterMode::minority && continues_alone(cluster.outlook()),
           .keeps_queues_until =
               std::max(parts_.liveness.declarations_impossible_until(), parts_.recovery.clients_return_until()),
           .has_rejoining_peer = parts_.recovery.has_rejoining_peer()};
 }
 
-broker::Situation Controller::situation() const {
-  const broker::Situation situation = view().situation();
-  return parts_.freshness.is_stale() && situation != broker::Situation::minority ? broker::Situation::unsure
-                                                                                 : situation;
+broker::ClusterMode Controller::cluster_mode() const {
+  const broker::ClusterMode cluster_mode = view().cluster_mode();
+  return parts_.freshness.is_stale() && cluster_mode != broker::ClusterMode::minority ? broker::ClusterMode::unsure
+                                                                                      : cluster_mode;
 }
 
 // ---- requests ----

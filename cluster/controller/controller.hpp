@@ -125,10 +125,10 @@ class Controller {
   // All other nodes of the cluster that this node knows.
   std::vector<broker::NodeDefinition> peers() const { return parts_.membership.peers(view()); }
   bool is_majority_reachable() const { return view().is_majority_reachable(); }
-  // What this node may do at present. Requires: !has_committed_items(), or Standing::current_until is not used.
-  broker::Standing standing(Instant now) const;
+  // What this node may do at present. Requires: !has_committed_items(), or ClusterState::current_until is not used.
+  broker::ClusterState cluster_state(Instant now) const;
   // The situation at the last periodic update, for reports.
-  broker::Situation situation() const;
+  broker::ClusterMode cluster_mode() const;
   const StartCheck& start_check() const { return parts_.start_check; }
   const FailureDetector& detector() const { return parts_.liveness.detector(); }
   broker::PeerStates peer_states(Instant now) const { return parts_.liveness.peer_states(parts_.catalog, now); }

@@ -87,7 +87,7 @@ void MembershipCheck::report_majority(const MembershipView& view, const std::str
   using Change = MajorityWatch::Change;
   const Change change = majority_.update(no_majority.empty(), now);
   // The survivor of a pair logs that it continues alone.
-  if (change == Change::regained && view.controller().situation() != broker::Situation::pair_survivor)
+  if (change == Change::regained && view.controller().cluster_mode() != broker::ClusterMode::pair_survivor)
     effects.log.emplace_back("controller: a majority of the cluster is reachable again");
   if (change != Change::lost) return;
   effects.log.push_back({fmt::format("controller: no majority: {}. Definitions cannot be changed, and queues on the "

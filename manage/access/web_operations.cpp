@@ -53,7 +53,7 @@ RequestStep get_login(const JsonMap&, const AdminContext& context) {
                                        {"version", WARREN_VERSION},
                                        {"nodes", node_states(status)},
                                        {"has_majority", status.no_majority.empty()},
-                                       {"has_disc_node", context.catalog.standing().has_disc_node},
+                                       {"has_disc_node", context.catalog.cluster_state().has_disc_node},
                                        {"is_decommissioned", context.condition.is_decommissioned},
                                        {"has_registry", has_registry(context) && user.has_catalog_permissions()}}));
 }

@@ -38,7 +38,7 @@ class ClusterRules {
       about(disc->name).add("no_disc_node", Severity::critical, [&] { return no_disc_node(*disc); });
     if (!cluster_.no_majority.empty())
       about(cluster_.node).add("no_majority", Severity::critical, [&] { return no_majority(); });
-    if (cluster_.situation == broker::Situation::unsure && cluster_.waits_for.empty())
+    if (cluster_.cluster_mode == broker::ClusterMode::unsure && cluster_.waits_for.empty())
       about(cluster_.node).add("definitions_stale", Severity::warning, [&] { return definitions_stale(); });
     if (has_disc_node && cluster_.no_majority.empty() && cluster_.leader.empty() && !cluster_.waits_for.empty())
       about(cluster_.node).add("no_leader", Severity::critical, [&] { return no_leader(); });

@@ -82,7 +82,7 @@ ClusterStatus cluster_status(const cluster::MembershipView& view, bool lost_majo
   status.restores_members = view.controller().placement_settings().is_automatic;
   status.feature_level = view.catalog().feature_level();
   status.outdated_members = outdated_members(view.catalog());
-  status.situation = view.controller().situation();
+  status.cluster_mode = view.controller().cluster_mode();
   const cluster::ClusterShape shape = view.controller().view().shape();
   status.outlook = shape.outlook(view.self().self);
   status.is_needed_for_majority = shape.needs_for_majority(view.self().self);

@@ -106,7 +106,7 @@ JsonValue value_of(const ClusterStatus& status) {
                 {"partitions", std::move(sorted.partitions)},
                 {"listeners", std::move(sorted.listeners)},
                 {"feature_flags", JsonList{}},
-                {"situation", broker::situation_text(status.situation)},
+                {"situation", broker::cluster_mode_text(status.cluster_mode)},
                 {"leader", text_or_null(status.leader)},
                 {"health", std::move(sorted.health)}};
   add_feature_level(cells, status);

@@ -12,7 +12,7 @@
 #include "base/ids.hpp"
 #include "base/log_line.hpp"
 #include "base/text/json.hpp"
-#include "broker/catalog/situation.hpp"
+#include "broker/catalog/cluster_mode.hpp"
 #include "cluster/controller/outlook.hpp"
 
 namespace warren::manage {
@@ -83,8 +83,8 @@ struct ClusterStatus {
   FeatureLevel feature_level = kFirstFeatureLevel;  // committed
   // The members whose level is below that of another one, and which therefore keep the cluster's from rising.
   std::vector<std::string> outdated_members = {};
-  broker::Situation situation = broker::Situation::majority;  // of the responding node
-  cluster::Outlook outlook = cluster::Outlook::continues;     // of the responding node
+  broker::ClusterMode cluster_mode = broker::ClusterMode::majority;  // of the responding node
+  cluster::Outlook outlook = cluster::Outlook::continues;            // of the responding node
   bool is_needed_for_majority = false;  // the responding node; see ClusterShape::needs_for_majority()
 };
 

@@ -32,7 +32,7 @@ std::vector<QueueId> replicated_queues(const broker::Catalog& catalog) {
 }
 
 std::vector<NodeId> irreplaceable_replicas(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
-  const bool has_majority = catalog.standing().reported != broker::Situation::minority;
+  const bool has_majority = catalog.cluster_state().reported != broker::ClusterMode::minority;
   if (has_majority || queue.has_members() || queue.in_sync.empty()) return {};
   std::vector<NodeId> nodes = queue.in_sync;
   nodes.push_back(queue.owner);

@@ -123,7 +123,7 @@ void ControlPlane::share_node_states() {
   // The catalog may have changed a peer's state since the last call, so each comparison alone can miss a change.
   const broker::PeerStates peers = controller.peer_states(now_ms());
   if (shard_.follower.set_peer_states(peers) || peers != sender.announced_peers()) sender.announce_peers(peers);
-  share_standing();
+  share_cluster_state();
   watch_disks();
   if (const std::uint8_t alarms = controller.peer_alarms(); flow.alarms().set_peers(alarms)) {
     sender.announce_alarms(alarms);
@@ -132,12 +132,12 @@ void ControlPlane::share_node_states() {
 }
 
 // The shards must have applied everything that the standing relies on, so it waits for pending committed entries.
-void ControlPlane::share_standing() {
+void ControlPlane::share_cluster_state() {
   if (host_.controller().has_committed_items()) return;
-  const broker::Standing standing = host_.controller().standing(now_ms());
-  if (standing == catalog().standing()) return;
-  shard_.sender.announce_standing(standing);
-  shard_.follower.set_standing(standing);
+  const broker::ClusterState cluster_state = host_.controller().cluster_state(now_ms());
+  if (cluster_state == catalog().cluster_state()) return;
+  shard_.sender.announce_cluster_state(cluster_state);
+  shard_.follower.set_cluster_state(cluster_state);
 }
 
 void ControlPlane::watch_disks() {
@@ -171,8 +171,9 @@ void ControlPlane::share_clients() {
 bool ControlPlane::may_have_lost_queues() const {
   const cluster::Controller& controller = host_.controller();
   if (!controller.may_be_replaced(now_ms())) return controller.wants_forced_recovery();
-  const broker::Standing standing = controller.standing(now_ms());
-  return !standing.allows(broker::Activity::confirm, now_ms()) || !standing.allows(broker::Activity::deliver, now_ms());
+  const broker::ClusterState cluster_state = controller.cluster_state(now_ms());
+  return !cluster_state.allows(broker::Activity::confirm, now_ms()) ||
+         !cluster_state.allows(broker::Activity::deliver, now_ms());
 }
 
 // ---- the phases of a step ----
@@ -196,7 +197,7 @@ bool ControlPlane::apply_controller_effects() {
   const bool has_committed = !effects.committed.empty();
   if (has_committed) apply_committed(std::move(effects.committed));
   if (must_halt()) return false;
-  if (has_committed) share_standing();
+  if (has_committed) share_cluster_state();
   for (broker::SessionMessage& reply : effects.session_messages)
     host_.replies().hold(catalog().revision(), std::move(reply));
   shard_.pending.add_log(std::move(effects.log_lines));

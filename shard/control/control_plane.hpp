@@ -73,7 +73,7 @@ class ControlPlane final : public ControlPort {
     host_.on(input, now_ms());
   }
   void share_node_states();
-  void share_standing();
+  void share_cluster_state();
   // Tells all shards which disks make no progress.
   void watch_disks();
   void probe_disk();

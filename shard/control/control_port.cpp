@@ -82,7 +82,7 @@ void ControlProxy::apply_node_states(const ShardBatch& batch) {
   }
   if (batch.unreachable) shard_.sender.windows().set_unreachable(*batch.unreachable);
   if (batch.peer_states) (void)shard_.follower.set_peer_states(*batch.peer_states);
-  if (batch.standing) shard_.follower.set_standing(*batch.standing);
+  if (batch.cluster_state) shard_.follower.set_cluster_state(*batch.cluster_state);
   if (batch.connections) shard_.sessions.connections().set_remote(*batch.connections);
 }
 

@@ -54,7 +54,7 @@ class CatalogFollower {
   // Tells the shard which peers are unreachable or considered failed. Returns whether that differs from before.
   virtual bool set_peer_states(const broker::PeerStates& peers) = 0;
   // Tells the shard what its node may do at present.
-  virtual void set_standing(const broker::Standing& standing) = 0;
+  virtual void set_cluster_state(const broker::ClusterState& cluster_state) = 0;
   // Processes the batches from other shards that were held back until this shard's catalog caught up with the sender's.
   virtual void release_held_batches() = 0;
 

@@ -110,7 +110,7 @@ bool DeadLetterRouter::must_keep_unroutable(const Source& source, Instant now) c
   if (source.orphans != nullptr) return false;
   if (source.is_delayed) return find_exchange(source) == nullptr;
   const broker::DeadLetterTarget& target = source.settings->target;
-  if (target.is_mandatory || !catalog_.standing().allows(broker::Activity::drop, now)) return true;
+  if (target.is_mandatory || !catalog_.cluster_state().allows(broker::Activity::drop, now)) return true;
   if (!is_without_majority(catalog_)) return false;
   return may_others_continue(catalog_) || is_undefined(catalog_, source.vhost, target);
 }

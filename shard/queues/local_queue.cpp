@@ -31,10 +31,10 @@ void LocalQueue::set_dead_letter_settings(const broker::QueueDefinition& definit
   dead_letters = std::make_shared<const DeadLetterSettings>(std::move(next));
 }
 
-void LocalQueue::load(broker::QueueContents contents, Epoch contested) {
-  broker::mark_redelivered(contents, paged.messages.levels(), contested);
+void LocalQueue::load(broker::QueueContents contents, Epoch last_split_epoch) {
+  broker::mark_redelivered(contents, paged.messages.levels(), last_split_epoch);
   if (contents.storage != nullptr && contents.storage->senders() != nullptr)
-    contents.storage->senders()->contest(contested);
+    contents.storage->senders()->doubt_through(last_split_epoch);
   copied_end = contents.next_position;
   replica = contents.replica;
   paged.messages.load(std::move(contents));
@@ -42,7 +42,7 @@ void LocalQueue::load(broker::QueueContents contents, Epoch contested) {
 
 bool LocalQueue::on_mirror_reply(NodeId from, mirror::ReplicationBody& reply, const Now& now) {
   if (release() != nullptr && release()->on(from, reply, now)) return true;
-  if (const auto* answer = std::get_if<mirror::StampResponse>(&reply)) {
+  if (const auto* answer = std::get_if<mirror::VersionResponse>(&reply)) {
     if (candidate() != nullptr) candidate()->election.on(from, *answer);
     return candidate() != nullptr;
   }
@@ -64,9 +64,9 @@ bool LocalQueue::on_mirror_reply(NodeId from, mirror::ReplicationBody& reply, co
   return true;
 }
 
-void LocalQueue::take_stamp(std::uint64_t batch, broker::WalRecordWriter& wal) {
+void LocalQueue::take_version(std::uint64_t batch, broker::WalRecordWriter& wal) {
   replica = {{ref.epoch, batch}, broker::Trust::verified};
-  if (is_durable) wal.stamp(ref.id, replica);
+  if (is_durable) wal.version(ref.id, replica);
 }
 
 }  // namespace warren::shard

@@ -43,15 +43,15 @@ struct Candidate {
 struct LocalQueue {
   LocalQueue(const broker::QueueDefinition& definition, const broker::QueueSettings& settings, const Now& now);
   void set_dead_letter_settings(const broker::QueueDefinition& definition, const broker::QueueSettings& settings);
-  // Loads recovered or inherited contents into the queue. For `contested`, see EpochHistory.
-  void load(broker::QueueContents contents, Epoch contested);
+  // Loads recovered or inherited contents into the queue. For `last_split_epoch`, see EpochHistory.
+  void load(broker::QueueContents contents, Epoch last_split_epoch);
 
   // Passes a mirror's reply to the part of the queue that awaits it, such as the election or the replicator. Returns
   // whether QueueHost::end_batch() has work to do for the queue.
   bool on_mirror_reply(NodeId from, mirror::ReplicationBody& reply, const Now& now);
   // Marks this replica as verified and authoritative as of `batch` in the current epoch. A durable queue also writes
   // the new stamp to the WAL.
-  void take_stamp(std::uint64_t batch, broker::WalRecordWriter& wal);
+  void take_version(std::uint64_t batch, broker::WalRecordWriter& wal);
   // The alternatives of `stage`; null if it holds another one.
   Candidate* candidate() const {
     const auto* held = std::get_if<std::unique_ptr<Candidate>>(&stage);

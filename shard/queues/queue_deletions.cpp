@@ -29,7 +29,7 @@ std::string automatic_deletion_text(const broker::Catalog& catalog, const broker
 // Returns why the queue cannot know whether the conditions of the request hold; empty: it can.
 std::string why_unsure_of_conditions(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
                                      const broker::DeletionRequest& request) {
-  if ((request.if_empty || request.if_unused) && catalog.standing().has_rejoining_peer)
+  if ((request.if_empty || request.if_unused) && catalog.cluster_state().has_rejoining_peer)
     return "cannot check if-unused or if-empty while a node is rejoining after a network partition; try again";
   if (!request.if_empty) return {};
   // Another replica may have messages that damage has taken from the queue.

@@ -46,7 +46,7 @@ void QueueElections::begin_epoch(LocalQueue& hosted, const broker::QueueDefiniti
                                  HostEffects effects) {
   if (definition.mirrors_version == 0) return;
   if (parts_.is_registered && !mirror::needs_election(parts_.catalog, definition, hosted.replica.trust))
-    return hosted.take_stamp(0, effects.wal);
+    return hosted.take_version(0, effects.wal);
   hosted.stage = std::make_unique<Candidate>(now.instant_ms);
   ++running_;
 }
@@ -60,7 +60,7 @@ void QueueElections::step_election(LocalQueue& hosted, const Now& now, HostEffec
     return hosted.candidate()->election.rest();
   }
   if (hosted.candidate()->merge && !step_merge(hosted, now, effects)) return;
-  const mirror::StampResponse own{hosted.replica, parts_.mirrors.has_stopped_in_order()};
+  const mirror::VersionResponse own{hosted.replica, parts_.mirrors.has_stopped_in_order()};
   const auto in_sync = last_in_sync_.find(hosted.ref.id);
   const mirror::Candidacy candidacy{.catalog = parts_.catalog,
                                     .queue = *queue,
@@ -126,7 +126,7 @@ void QueueElections::begin_serving(LocalQueue& hosted, const Now& now, HostEffec
   end_election(hosted);
   report_unsynced_promotion(hosted.ref.id);
   update_release(hosted, definition, std::move(merged));
-  hosted.take_stamp(hosted.replicator == nullptr ? 0 : hosted.replicator->last_batch_index(), effects.wal);
+  hosted.take_version(hosted.replicator == nullptr ? 0 : hosted.replicator->last_batch_index(), effects.wal);
   if (hosted.replicator != nullptr) hosted.replicator->on_elected(hosted.is_durable ? effects.next_write : 0);
   // Its timer starts a transfer that the catalog has asked for meanwhile.
   if (parts_.catalog.preferred_owner(hosted.ref.id)) hosted.transfer_retry_ms = now.instant_ms;

@@ -111,8 +111,8 @@ void QueueHost::create(const broker::QueueDefinition& definition, const Now& now
   hosted->lacks_settings = defers_policy;
   hosted->seen_changes = sweep_.change_count();
   if (defers_policy) sweep_.add(definition.ref.id);
-  if (contents) broker::check_keys(*contents, definition.history->contested);
-  if (contents) hosted->load(*std::move(contents), definition.history->contested);
+  if (contents) broker::check_keys(*contents, definition.history->last_split_epoch);
+  if (contents) hosted->load(*std::move(contents), definition.history->last_split_epoch);
   hosted->queue->await_consumers(hosted->paged.messages.consumer_nodes(), now);
   paging_.lists().update(hosted->paged);
   hosted->last_used = statistics_.interval();
@@ -194,7 +194,7 @@ void QueueHost::on_deleted(QueueId id, HostEffects effects) {
   // messages then.
   if (hosted->is_durable && had_messages)
     effects.wal.removed_below(id, hosted->paged.messages.meta().next_position, divergent_.reserved(id));
-  if (hosted->is_durable && hosted->replica.stamp.epoch) effects.wal.stamp(id, broker::kDroppedReplica);
+  if (hosted->is_durable && hosted->replica.version.epoch) effects.wal.version(id, broker::kDroppedReplica);
   broker::QueueEffects out = hosted.last_effects();
   hosted->queue->on_deleted(out);
   if (hosted->replicator != nullptr) hosted->replicator->release_all(effects.session_events);
@@ -289,7 +289,7 @@ broker::QueueEffects QueueHost::queue_effects(LocalQueue& hosted, const HostEffe
           .events_when_durable = commit.confirms,
           .erased_chunks = effects.erased_chunks,
           .replication = commit.mirror_records,
-          .is_kept_until = hosted.is_durable && !hosted.is_exclusive ? catalog_.standing().keeps_queues_until : 0,
+          .is_kept_until = hosted.is_durable && !hosted.is_exclusive ? catalog_.cluster_state().keeps_queues_until : 0,
           .majority = hosted.candidate() != nullptr ? broker::Majority::lost : majority,
           .phase = phase_of(hosted, majority),
           .wait_limit_ms = gate_.wait_limit_ms(),

@@ -25,7 +25,7 @@ bool is_marked_down(const broker::Catalog& catalog, NodeId self) {
 // so, except for a mirror that has lost its place before the feature kRetainedReplicas.
 bool may_be_needed(const mirror::Mirror& former, const broker::QueueDefinition& queue, NodeId self) {
   if (queue.retained->has(self)) return true;
-  return former.replica().trust != broker::Trust::damaged && former.replica().stamp.epoch && !queue.has_members() &&
+  return former.replica().trust != broker::Trust::damaged && former.replica().version.epoch && !queue.has_members() &&
          !queue.mirrors.empty() && queue.in_sync.empty();
 }
 
@@ -191,16 +191,17 @@ void QueueHost::update_replicator(LocalQueue& hosted, const broker::QueueDefinit
   if (definition.mirrors.empty() && (replicator == nullptr || !replicator->has_pending())) {
     // No batches are counted from now on, so the stamp must be above all that a former mirror can have.
     if (replicator != nullptr && hosted.candidate() == nullptr)
-      hosted.take_stamp(replicator->last_batch_index() + 1, effects.wal);
+      hosted.take_version(replicator->last_batch_index() + 1, effects.wal);
     if (replicator != nullptr) hosted.has_lost_mirror = replicator->has_had_complete_mirror();
     hosted.has_lost_mirror &= catalog_.has_mirror_policy(hosted.ref.id);
     hosted.queue->set_mirrored(false);
     return replicator.reset();
   }
   if (replicator == nullptr) {
-    const std::uint64_t last_batch = hosted.replica.stamp.epoch == hosted.ref.epoch ? hosted.replica.stamp.batch : 0;
-    if (hosted.candidate() == nullptr && hosted.replica.stamp.epoch != hosted.ref.epoch)
-      hosted.take_stamp(0, effects.wal);
+    const std::uint64_t last_batch =
+        hosted.replica.version.epoch == hosted.ref.epoch ? hosted.replica.version.batch : 0;
+    if (hosted.candidate() == nullptr && hosted.replica.version.epoch != hosted.ref.epoch)
+      hosted.take_version(0, effects.wal);
     replicator = std::make_unique<mirror::Replicator>(
         definition.ref, last_replication_id_, storage_.catch_up_max_bytes_per_s, last_batch, gate_.wait_limit_ms());
     if (hosted.candidate() != nullptr) replicator->await_election();
@@ -220,13 +221,13 @@ void QueueHost::finish_replication(LocalQueue& hosted, broker::Majority majority
     hosted.replicator->end_batch(messages, write, effects.durable.of(hosted.ref.id), now,
                                  effects.of_replicator(catch_up_budget_));
     if (const std::uint64_t batch = hosted.replicator->last_batch_index();
-        hosted.candidate() == nullptr && batch != hosted.replica.stamp.batch) {
-      hosted.replica.stamp.batch = batch;
+        hosted.candidate() == nullptr && batch != hosted.replica.version.batch) {
+      hosted.replica.version.batch = batch;
       // Transient messages alone cause no write.
-      if (write != 0) hosted.take_stamp(batch, effects.wal);
+      if (write != 0) hosted.take_version(batch, effects.wal);
     }
     if (hosted.verification != nullptr) hosted.replicator->send_postponed(effects.outbound_replication);
-    const bool awaits_wal = hosted.replicator->has_pending() || hosted.replicator->awaits_stamp();
+    const bool awaits_wal = hosted.replicator->has_pending() || hosted.replicator->awaits_version();
     if (awaits_wal && !std::exchange(hosted.is_pending, true)) pending_.push_back(hosted.ref.id);
   }
   if (hosted.verification != nullptr)
@@ -242,7 +243,7 @@ void QueueHost::on_replication(NodeId from, mirror::ReplicationMessage& message,
   if (!hosted && std::holds_alternative<mirror::RepairResponse>(message.content)) return;
   // A suspended mirror takes nothing, but votes, or its queue would stay in its election.
   if (!hosted && suspended_.contains(message.queue.id) &&
-      !std::holds_alternative<mirror::StampRequest>(message.content))
+      !std::holds_alternative<mirror::VersionRequest>(message.content))
     return;
   if (!hosted)
     return mirrors_.on_replication(from, message, now, effects.of_mirrors(), divergent_.reserved(message.queue.id));
@@ -258,7 +259,7 @@ void QueueHost::on_wal_durable(HostEffects effects) {
     if (!hosted) continue;
     hosted->is_pending = false;
     if (hosted->replicator == nullptr) continue;
-    if (transfers_.contains(id) || hosted->replicator->awaits_stamp()) mark_dirty(*hosted);
+    if (transfers_.contains(id) || hosted->replicator->awaits_version()) mark_dirty(*hosted);
     hosted->replicator->on_wal_durable(effects.durable.of(id), effects.of_replicator(catch_up_budget_));
     if (hosted->replicator->has_pending() && !std::exchange(hosted->is_pending, true)) pending_.push_back(id);
   }

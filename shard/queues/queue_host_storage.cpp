@@ -19,10 +19,10 @@ void QueueHost::restore(broker::RecoveredQueue recovered, const Now& now) {
   broker::PagedMessages& paged = *find_paged(id);
   broker::QueueContents contents = broker::load_contents(std::move(recovered), paged.messages.levels(), now);
   if (LocalQueue* hosted = find(id)) {
-    broker::check_keys(contents, catalog_.queue(id)->history->contested);
+    broker::check_keys(contents, catalog_.queue(id)->history->last_split_epoch);
     // Without an election, the queue has taken the stamp of its epoch already.
     if (hosted->candidate() == nullptr) contents.replica = hosted->replica;
-    hosted->load(std::move(contents), catalog_.queue(id)->history->contested);
+    hosted->load(std::move(contents), catalog_.queue(id)->history->last_split_epoch);
     schedule(*hosted);
     mark_dirty(*hosted);
   } else {

@@ -14,8 +14,8 @@ constexpr Instant kNewLogTimeout_ms = 10'000;
 
 // A stamp from a discarded epoch may be higher than the winner's, but says nothing about the winner's messages. The
 // copy must count as damaged, or it could win an election.
-bool has_divergent_stamp(const DivergentQueue& queue, const broker::ReplicaState& state) {
-  return state.stamp.epoch && queue.is_divergent(broker::first_position(state.stamp.epoch));
+bool has_divergent_version(const DivergentQueue& queue, const broker::ReplicaState& state) {
+  return state.version.epoch && queue.is_divergent(broker::first_position(state.version.epoch));
 }
 
 bool is_registered(const broker::Catalog& catalog, const cluster::NodeIdentity& identity) {
@@ -61,7 +61,7 @@ void QueueReconciler::erase(const broker::RecoveredQueue& deleted, HostEffects e
   wal_tracker_.mark_changed(id);
   if (!deleted.chunks.empty() || !deleted.messages.empty())
     effects.wal.removed_below(id, deleted.meta.next_position, queues_.divergent().reserved(id));
-  if (deleted.replica.stamp.epoch) effects.wal.stamp(id, broker::kDroppedReplica);
+  if (deleted.replica.version.epoch) effects.wal.version(id, broker::kDroppedReplica);
 }
 
 void QueueReconciler::restore(broker::RecoveredQueue recovered, const Now& now, HostEffects effects) {
@@ -143,8 +143,8 @@ void QueueReconciler::drop(QueueId id, HostEffects effects) {
 void QueueReconciler::set_aside(std::vector<DivergentQueue> divergent, const Now& now, HostEffects effects) {
   for (DivergentQueue& queue : divergent) {
     const std::optional<broker::ReplicaState> state = queues_.replica_state(queue.definition.ref.id);
-    const bool is_stamp_void = state && has_divergent_stamp(queue, *state);
-    if (is_stamp_void) queues_.mark_damaged(queue.definition, effects);
+    const bool is_version_void = state && has_divergent_version(queue, *state);
+    if (is_version_void) queues_.mark_damaged(queue.definition, effects);
     replay_.add(queues_.set_aside(std::move(queue), effects), now, effects);
   }
 }
@@ -156,9 +156,9 @@ HeldMessages& QueueReconciler::set_aside(DivergentQueue queue, std::vector<broke
   const auto found = std::ranges::lower_bound(recovered, id, {}, [](const auto& one) { return one.meta.queue; });
   broker::RecoveredQueue divergent;
   if (found != recovered.end() && found->meta.queue == id) {
-    if (has_divergent_stamp(queue, found->replica)) {
+    if (has_divergent_version(queue, found->replica)) {
       found->replica.trust = broker::Trust::damaged;
-      wal_tracker_.records().stamp(id, found->replica);
+      wal_tracker_.records().version(id, found->replica);
     }
     divergent = take_divergent(*found, queue);
   }

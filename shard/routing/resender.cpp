@@ -12,9 +12,9 @@ namespace {
 
 // Whether this node owns a mirrored queue, and is about to continue without the other node of its pair, which has the
 // mirror. What the queue accepts meanwhile cannot be confirmed, and would have to be enqueued again after the forced
-// recovery (SenderTable::contest).
+// recovery (SenderTable::doubt_through).
 bool awaits_partner(const broker::Catalog& catalog, const broker::QueueDefinition& queue, NodeId self) {
-  return catalog.standing().will_continue_alone && queue.owner == self && !queue.has_members() &&
+  return catalog.cluster_state().will_continue_alone && queue.owner == self && !queue.has_members() &&
          !queue.in_sync.empty() && !catalog.peer(queue.in_sync.front()).is_overdue;
 }
 
@@ -182,7 +182,7 @@ void Resender::resend(ProducerId id, Instant now) {
     Epoch& first_sent_in = producer.kept[index].first_sent_in;
     publish.repeats_from = first_sent_in;
     // The former owner may have it, and deliver it on the other side of a partition.
-    publish.redelivered |= first_sent_in && first_sent_in <= queue->history->contested;
+    publish.redelivered |= first_sent_in && first_sent_in <= queue->history->last_split_epoch;
     if (!first_sent_in) first_sent_in = queue->ref.epoch;
     if (sender_.is_local(producer.owner))
       pending_.requeued_commands.push_back({producer.queue, std::move(publish)});

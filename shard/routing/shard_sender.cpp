@@ -205,9 +205,9 @@ void ShardSender::announce_peers(const broker::PeerStates& peers) {
     if (to != self_) batches_[to].peer_states = peers;
 }
 
-void ShardSender::announce_standing(const broker::Standing& standing) {
+void ShardSender::announce_cluster_state(const broker::ClusterState& cluster_state) {
   for (ShardIndex to = 0; to < batches_.size(); ++to)
-    if (to != self_) batches_[to].standing = standing;
+    if (to != self_) batches_[to].cluster_state = cluster_state;
 }
 
 bool ShardSender::announce_sick_disks(const SickDisks& disks) {

@@ -72,7 +72,7 @@ class ShardSender {
   void announce_unreachable(const std::vector<NodeId>& nodes);
   void announce_peers(const broker::PeerStates& peers);
   const broker::PeerStates& announced_peers() const { return announced_peers_; }
-  void announce_standing(const broker::Standing& standing);
+  void announce_cluster_state(const broker::ClusterState& cluster_state);
   // Tells the other shards of this node which disks have failed or stalled. Does nothing and returns false if `disks`
   // is the same as in the last call.
   bool announce_sick_disks(const SickDisks& disks);

@@ -89,10 +89,10 @@ bool RecoveredQueues::apply(const broker::WalRecord& record, bool is_stored) {
       if (!is_stored) broker::append_position(record.first, queue.holes);
       has_holes_ |= !is_stored;
       break;
-    case broker::RecordTag::stamp:
+    case broker::RecordTag::version:
       // A copy that is marked as damaged claims nothing.
       if (queue.holes.empty() || record.replica.trust == broker::Trust::damaged) queue.replica = record.replica;
-      has_void_stamps_ |= !queue.holes.empty();
+      has_void_versions_ |= !queue.holes.empty();
       break;
     case broker::RecordTag::offsets:
       if (!queue.meta.offsets) queue.meta.offsets.emplace();

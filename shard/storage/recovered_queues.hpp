@@ -43,7 +43,7 @@ class RecoveredQueues {
   bool has_holes() const { return has_holes_; }
   // Whether a stamp, which shows how recent a replica is, was ignored because it covers messages that never reached the
   // disk (see has_holes()). The replica would otherwise claim a batch that it holds only in part.
-  bool has_void_stamps() const { return has_void_stamps_; }
+  bool has_void_versions() const { return has_void_versions_; }
   // Whether take() has dropped deduplication keys whose messages may be lost. The disk still contains these keys.
   bool has_dropped_keys() const { return has_dropped_keys_; }
 
@@ -84,7 +84,7 @@ class RecoveredQueues {
 
   std::map<QueueId, Queue> queues_;
   bool has_holes_ = false;
-  bool has_void_stamps_ = false;
+  bool has_void_versions_ = false;
   bool distrusts_keys_ = false;
   bool has_dropped_keys_ = false;
   Queue* cached_queue_ = nullptr;

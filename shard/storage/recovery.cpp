@@ -248,9 +248,9 @@ void Recovery::read_wal_batch(std::uint32_t shard, broker::WalRecordReader reade
 void Recovery::read_definitions(std::vector<broker::DefinitionWrite> writes) {
   if (writes.empty()) return;
   if (writes.back().key == definitions_seq_key()) {
-    const std::optional<std::uint64_t> stamp = decode_definitions_seq(writes.back().value);
-    if (stamp && *stamp <= stored_definitions_seq_) return;
-    last_definitions_seq_ = std::max(last_definitions_seq_, stamp.value_or(0));
+    const std::optional<std::uint64_t> version = decode_definitions_seq(writes.back().value);
+    if (version && *version <= stored_definitions_seq_) return;
+    last_definitions_seq_ = std::max(last_definitions_seq_, version.value_or(0));
     definitions_[writes.back().key] = writes.back();
     writes.pop_back();
   }
@@ -330,7 +330,7 @@ persist::IoResult Recovery::read() {
   if (persist::IoResult outcome = find_unused_bodies(); !outcome) return outcome;
   erase_garbage();
   if (!undamaged_ || identity_.is_restored) mark_replicas_damaged();
-  has_conclusions_ |= contents_.has_void_stamps() || contents_.has_dropped_keys();
+  has_conclusions_ |= contents_.has_void_versions() || contents_.has_dropped_keys();
   return needs_checkpoint() ? Done{} : reset_progress();
 }
 
@@ -522,7 +522,7 @@ void Recovery::note_last_in_sync(RecoveredShard& shard) const {
   for (const broker::RecoveredQueue& recovered : shard.queues) {
     const broker::QueueDefinition* queue = catalog_.queue(recovered.meta.queue);
     if (recovered.replica.trust == broker::Trust::damaged && queue != nullptr && !queue->has_members() &&
-        queue->owner == identity_.self && queue->ref.epoch == recovered.replica.stamp.epoch)
+        queue->owner == identity_.self && queue->ref.epoch == recovered.replica.version.epoch)
       shard.wal.last_in_sync[queue->ref.id] = {queue->in_sync};
   }
 }

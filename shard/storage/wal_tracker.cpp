@@ -56,7 +56,7 @@ void WalTracker::ensure_buffer() {
 bool WalTracker::needs_sync() const {
   if (has_durable_definitions_ || !confirms_.empty()) return true;
   // Replication waits for writes with a stamp, and the store for those that must precede its next job.
-  return !records_.stamps().empty() || records_.must_precede_store();
+  return !records_.versions().empty() || records_.must_precede_store();
 }
 
 std::uint64_t WalTracker::awaited_items() const {
@@ -81,7 +81,7 @@ std::optional<SplicedBytes> WalTracker::take_write() {
     widen(span, touched.first, touched.last);
     span.keys.cover(touched.keys);
   }
-  for (const auto& [queue, state] : records_.stamps()) current_ranges_[queue].replica = state;
+  for (const auto& [queue, state] : records_.versions()) current_ranges_[queue].replica = state;
   std::size_t bytes = records_.bytes();
   for (const broker::WalRecordWriter::DirectRun& run : records_.direct_runs()) {
     direct_writes_.push_back({last_write_, next_lsn_, run});

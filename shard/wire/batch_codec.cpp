@@ -187,8 +187,8 @@ bool read_item(BatchReader& reader, std::vector<mirror::ReplicationMessage>& ite
     case WireTag::replication_gap: return read_as<mirror::ReplicationGap>(reader, queue, items);
     case WireTag::positions_request: return read_as<mirror::PositionsRequest>(reader, queue, items);
     case WireTag::positions_response: return read_as<mirror::PositionsResponse>(reader, queue, items);
-    case WireTag::stamp_request: return read_as<mirror::StampRequest>(reader, queue, items);
-    case WireTag::stamp_response: return read_as<mirror::StampResponse>(reader, queue, items);
+    case WireTag::version_request: return read_as<mirror::VersionRequest>(reader, queue, items);
+    case WireTag::version_response: return read_as<mirror::VersionResponse>(reader, queue, items);
     case WireTag::repair_request: return read_as<mirror::RepairRequest>(reader, queue, items);
     case WireTag::repair_response: return read_as<mirror::RepairResponse>(reader, queue, items);
     case WireTag::digest_request: return read_as<mirror::DigestRequest>(reader, queue, items);

@@ -54,8 +54,8 @@ enum class WireTag : std::uint8_t {
   positions_response = 102,
   digest_request = 103,
   digest_response = 104,
-  stamp_request = 105,
-  stamp_response = 106,
+  version_request = 105,
+  version_response = 106,
   repair_request = 107,
   repair_response = 108,
   replication_batch_referring = 109,
@@ -360,13 +360,13 @@ void message_fields(Of<mirror::ReplicationGap> auto& item, auto& visit) {
   visit.flag(item.is_disk_behind);
 }
 
-constexpr WireTag tag_of(const mirror::StampRequest&) { return WireTag::stamp_request; }
-void message_fields(Of<mirror::StampRequest> auto&, auto&) {}
+constexpr WireTag tag_of(const mirror::VersionRequest&) { return WireTag::version_request; }
+void message_fields(Of<mirror::VersionRequest> auto&, auto&) {}
 
-constexpr WireTag tag_of(const mirror::StampResponse&) { return WireTag::stamp_response; }
-void message_fields(Of<mirror::StampResponse> auto& item, auto& visit) {
-  visit.number(item.replica.stamp.epoch.value);
-  visit.number(item.replica.stamp.batch);
+constexpr WireTag tag_of(const mirror::VersionResponse&) { return WireTag::version_response; }
+void message_fields(Of<mirror::VersionResponse> auto& item, auto& visit) {
+  visit.number(item.replica.version.epoch.value);
+  visit.number(item.replica.version.batch);
   visit.choice(item.replica.trust, broker::Trust::damaged);
   visit.flag(item.has_stopped_in_order);
   visit.number(item.known_end);

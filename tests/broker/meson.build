@@ -33,7 +33,7 @@ broker_tests = files(
   'catalog/policies/policy_checks_test.cpp',
   'catalog/policies/policy_commands_test.cpp',
   'catalog/policies/policy_list_test.cpp',
-  'catalog/situation_test.cpp',
+  'catalog/cluster_mode_test.cpp',
   'catalog/tenants_test.cpp',
   'catalog/topology_bindings_test.cpp',
   'catalog/topology_exchanges_test.cpp',

@@ -119,18 +119,18 @@ struct Elections : broker::session::testing::SessionFixture {
     queue.type = one.type;
     queue.durable = true;
     queue.owner = kCandidate;
-    StampAnswers answers;
+    VersionAnswers answers;
     std::vector<NodeId> away;
     for (const Peer& peer : one.peers) {
       if (peer.role == Role::mirror) queue.mirrors.push_back(peer.node);
       if (peer.role == Role::former_mirror) queue.retained.edit().former_mirrors.push_back(peer.node);
       if (peer.presence == Presence::away) away.push_back(peer.node);
       if (!peer.has_answered()) continue;
-      answers[peer.node] = peer.role == Role::no_replica ? StampResponse{broker::kDroppedReplica}
-                                                         : StampResponse{{{Epoch(2), peer.batch}, peer.trust}};
+      answers[peer.node] = peer.role == Role::no_replica ? VersionResponse{broker::kDroppedReplica}
+                                                         : VersionResponse{{{Epoch(2), peer.batch}, peer.trust}};
     }
     catalog.set_peers(broker::testing::unresponsive(away));
-    const StampResponse own{{{Epoch(2), kOwnBatch}, one.trust}};
+    const VersionResponse own{{{Epoch(2), kOwnBatch}, one.trust}};
     return decide_election({catalog, queue, source.queue.messages(), own, Absences()}, answers, 0, elapsed_ms);
   }
 

@@ -20,7 +20,7 @@ namespace {
 constexpr NodeId kSecond{2};
 constexpr NodeId kThird{3};
 
-StampResponse copy_at(std::uint64_t batch, Trust trust = Trust::verified, std::uint64_t epoch = 2) {
+VersionResponse copy_at(std::uint64_t batch, Trust trust = Trust::verified, std::uint64_t epoch = 2) {
   return {{{Epoch(epoch), batch}, trust}};
 }
 
@@ -41,7 +41,7 @@ struct Candidate : broker::session::testing::SessionFixture {
     return election.step({catalog, queue, source.queue.messages(), own, absences, last_in_sync}, now.instant_ms,
                          {outbound, proposals});
   }
-  Outcome answer(NodeId from, const StampResponse& response) {
+  Outcome answer(NodeId from, const VersionResponse& response) {
     election.on(from, response);
     return step();
   }
@@ -62,7 +62,7 @@ struct Candidate : broker::session::testing::SessionFixture {
 
   broker::testing::QueueFixture source;
   broker::QueueDefinition queue;
-  StampResponse own = copy_at(10);
+  VersionResponse own = copy_at(10);
   Absences absences;
   const StoredInSync* last_in_sync = nullptr;
   Election election{now.instant_ms};
@@ -200,7 +200,7 @@ TEST_CASE_FIXTURE(ClassicCandidate,
   StoredInSync in_sync;
   last_in_sync = &in_sync;
   own.replica.trust = Trust::damaged;
-  StampResponse mirror = copy_at(9);
+  VersionResponse mirror = copy_at(9);
   mirror.known_end = 3;
   election.on(kSecond, mirror);
   SUBCASE("none has") { CHECK(answer(kThird, mirror) == Outcome::won_with_damage); }
@@ -227,7 +227,7 @@ TEST_CASE_FIXTURE(ClassicCandidate,
 
 TEST_CASE_FIXTURE(Candidate, "a damaged winner merges the intact copy, and a damaged one only beyond its end") {
   own = copy_at(10, Trust::damaged);
-  StampResponse intact = copy_at(2);
+  VersionResponse intact = copy_at(2);
   intact.known_end = 50;
   election.on(kSecond, copy_at(9, Trust::damaged));
   REQUIRE(answer(kThird, intact) == Outcome::won_with_damage);
@@ -258,7 +258,7 @@ TEST_CASE_FIXTURE(Candidate, "a candidate that has withdrawn asks for a new epoc
 
 TEST_CASE_FIXTURE(ClassicCandidate, "the owner of a classic queue also asks the nodes that are no mirrors any more") {
   queue.mirrors = {kSecond};
-  CHECK(answer(kSecond, StampResponse{}) == Outcome::open);
+  CHECK(answer(kSecond, VersionResponse{}) == Outcome::open);
   CHECK(answer(kThird, copy_at(11, Trust::unverified)) == Outcome::conceded);
   CHECK(successor() == kThird);
 }

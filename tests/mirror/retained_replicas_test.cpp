@@ -61,7 +61,7 @@ struct Winner : broker::session::testing::SessionFixture {
   // The third node is ahead, and has the messages 1 to 3.
   std::size_t examine_third() {
     step();
-    answer(StampResponse{state_at(6)});
+    answer(VersionResponse{state_at(6)});
     answer(MirrorPositions{last_id, {{1, 3}}});
     const auto request = std::get<RepairRequest>(outbound.back().message.content);
     CHECK(request.ranges == std::vector<broker::PositionRange>{{3, 3}});
@@ -110,7 +110,7 @@ TEST_CASE_FIXTURE(Winner, "an unmerged copy that was not ahead of the winner is 
   win_without_third(state_at(5));
   step();
   CHECK(proposals.empty());
-  answer(StampResponse{state_at(5)});
+  answer(VersionResponse{state_at(5)});
   CHECK(has_released_all());
 }
 

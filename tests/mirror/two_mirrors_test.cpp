@@ -380,7 +380,7 @@ TEST_CASE_FIXTURE(TwoMirrors, "an owner changes the members only when its own st
   end_batch();
   report_no_messages(kSlow);
   ack(kSlow);
-  CHECK(replicator.awaits_stamp());
+  CHECK(replicator.awaits_version());
   CHECK(proposals.empty());
   replicator.on_wal_durable(5, {outbound, proposals, events, loads, catch_up_budget});
   end_batch();

@@ -52,7 +52,7 @@ std::string message_text(const broker::MessageParts& message, std::size_t quote_
 }
 
 std::string replica_state_text(const broker::ReplicaState& state) {
-  return fmt::format("has the stamp of epoch {}, batch {}{}", state.stamp.epoch.value, state.stamp.batch,
+  return fmt::format("has the stamp of epoch {}, batch {}{}", state.version.epoch.value, state.version.batch,
                      state.trust == broker::Trust::damaged ? ", and is damaged" : "");
 }
 
@@ -89,7 +89,7 @@ std::string record_text(const broker::WalRecord& record, std::size_t quote_max) 
     case RecordTag::keys_expired: return fmt::format("{} expired the deduplication keys up to {}", queue, record.last);
     case RecordTag::clock:
       return fmt::format("{} clock: {} ms at {} ms since 1970", queue, record.clock.own_ms, record.clock.wall_ms);
-    case RecordTag::stamp: return fmt::format("{} {}", queue, replica_state_text(record.replica));
+    case RecordTag::version: return fmt::format("{} {}", queue, replica_state_text(record.replica));
     case RecordTag::enqueue_direct: return fmt::format("{} position {}: written to the store", queue, record.first);
     case RecordTag::enqueue_earlier:
       return fmt::format("{} position {}: the same message as in an earlier batch{}", queue, record.first,

@@ -414,7 +414,7 @@ void ReplicatedCatalog::Assigner::fork_epochs(bool is_by_operator) {
     // with members is suspended instead, unless an operator has forced the recovery, or the other side may not know of
     // its conversion and still serve it as a classic queue.
     const bool serves_on_both_sides = !definition.has_members() || definition.group->is_converted || is_by_operator;
-    if (serves_on_both_sides) definition.history.edit().contested = definition.ref.epoch;
+    if (serves_on_both_sides) definition.history.edit().last_split_epoch = definition.ref.epoch;
     previous_release::record_fork(definition, catalog_.counters_);
     bump_epoch(*queue, definition.owner);
   }

@@ -66,7 +66,7 @@ CheckError check_move(const ReplicatedCatalog& catalog, const QueueDefinition& q
 
 bool may_have_lost_messages(const QueueDefinition& queue, NodeId node) {
   const UnmergedReplica* replica = queue.retained->find_unmerged(node);
-  return (replica != nullptr && !replica->stamp) || contains(queue.retained->awaited, node);
+  return (replica != nullptr && !replica->version) || contains(queue.retained->awaited, node);
 }
 
 bool needs_node(const ReplicatedCatalog& catalog, const QueueDefinition& queue, NodeId node) {

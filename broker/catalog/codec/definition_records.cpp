@@ -137,7 +137,7 @@ void type_field(FieldNumber field, QueueType& type, CatalogFieldReader& visit) {
 
 template <class Visitor>
 void fields(IsOne<EpochHistory> auto& history, Visitor& visit) {
-  visit.number(17, history.contested.value);
+  visit.number(17, history.last_split_epoch.value);
   visit.numbers(18, history.fork_epochs, kGenerationsMax);
   // Up to version 0.6.0, changes of the epoch had a field of their own.
   Revision of_epoch;

@@ -14,15 +14,15 @@ namespace warren::broker {
 // An unmerged replica or, without gaps, an awaited one. Version 0.5.0 kept both in one list, the awaited ones last.
 struct ProtectedReplicaRecord {
   NodeId node;
-  Epoch stamp_epoch = {};  // zero: no stamp
-  std::uint64_t stamp_batch = 0;
+  Epoch version_epoch = {};  // zero: no stamp
+  std::uint64_t version_batch = 0;
   std::vector<Position> gaps = {};
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
     visit.number(1, self.node.value);
-    visit.number(2, self.stamp_epoch.value);
-    visit.number(3, self.stamp_batch);
+    visit.number(2, self.version_epoch.value);
+    visit.number(3, self.version_batch);
     visit.numbers(4, self.gaps, 2 * UnmergedReplica::kGapsMax);
   }
 };
@@ -32,8 +32,8 @@ inline void retained_fields(FieldNumber first, const RetainedReplicas& replicas,
   visit.numbers(first, replicas.former_mirrors, limits::kNodesMax);
   std::vector<ProtectedReplicaRecord> records;
   for (const UnmergedReplica& replica : replicas.unmerged) {
-    const UnmergedReplica::WinnerStamp stamp = replica.stamp.value_or(UnmergedReplica::WinnerStamp{});
-    records.push_back({replica.node, stamp.epoch, stamp.batch, replica.gaps});
+    const UnmergedReplica::WinnerVersion version = replica.version.value_or(UnmergedReplica::WinnerVersion{});
+    records.push_back({replica.node, version.epoch, version.batch, replica.gaps});
   }
   for (const NodeId node : replicas.awaited) records.push_back({node});
   visit.records(static_cast<FieldNumber>(first + 1), records, limits::kNodesMax);
@@ -50,7 +50,7 @@ inline void retained_fields(FieldNumber first, RetainedReplicas& replicas, Numbe
       continue;
     }
     UnmergedReplica replica{record.node, {}, std::move(record.gaps)};
-    if (record.stamp_epoch) replica.stamp = {record.stamp_epoch, record.stamp_batch};
+    if (record.version_epoch) replica.version = {record.version_epoch, record.version_batch};
     replicas.unmerged.push_back(std::move(replica));
   }
 }

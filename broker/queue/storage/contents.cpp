@@ -71,7 +71,7 @@ void mark_redelivered(QueueContents& contents, std::size_t levels, Epoch last) {
 
 // If the other side of a split brain wins, it removes the messages of contested epochs that it has never received.
 // Their publishers have had no confirm, and their retries must be accepted as new messages, which are republished.
-void check_keys(QueueContents& contents, Epoch contested) {
+void check_keys(QueueContents& contents, Epoch last_split_epoch) {
   KeyTable* const keys = contents.storage == nullptr ? nullptr : contents.storage->keys();
   if (keys == nullptr || keys->empty()) return;
   std::vector<PositionRange> ranges;
@@ -81,9 +81,9 @@ void check_keys(QueueContents& contents, Epoch contested) {
   const PositionSet messages = PositionSet::from_ranges(std::move(ranges));
   keys->keep_only_for(messages);
   // A replica with a later stamp has passed this point before, or has caught up with one that has.
-  if (!contested || contents.replica.stamp.epoch > contested) return;
-  const PositionSet doubtful =
-      messages.below(first_position(Epoch(contested.value + 1))).without(messages.below(contents.replicated_end));
+  if (!last_split_epoch || contents.replica.version.epoch > last_split_epoch) return;
+  const PositionSet doubtful = messages.below(first_position(Epoch(last_split_epoch.value + 1)))
+                                   .without(messages.below(contents.replicated_end));
   for (const PositionRange& range : doubtful.ranges()) keys->forget(range);
 }
 

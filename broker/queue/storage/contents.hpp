@@ -62,8 +62,8 @@ QueueContents load_contents(RecoveredQueue recovered, std::size_t levels, const 
 void mark_redelivered(QueueContents& contents, std::size_t levels, Epoch last);
 
 // Removes the deduplication keys that a new owner must not use: those without a window whose messages are gone, and
-// those whose messages the end of a split brain could remove. For `contested`, see EpochHistory.
-void check_keys(QueueContents& contents, Epoch contested);
+// those whose messages the end of a split brain could remove. For `last_split_epoch`, see EpochHistory.
+void check_keys(QueueContents& contents, Epoch last_split_epoch);
 
 // Appends the positions of the messages left in all chunks for which wanted(level, first position) is true.
 template <class Wanted>

@@ -55,7 +55,8 @@ SenderTable::Verdict SenderTable::admit(const Enqueue& publish, Epoch epoch) {
         sender->rejected, [number](const Numbers& range) { return range.first <= number && number <= range.last; });
     if (was_rejected || number <= sender->last_doubtful) return Verdict::is_doubtful;
     // Without a confirm nothing is promised, so the first copy is enough.
-    return number <= sender->last_contested && publish.is_awaited ? admit_again(publish, epoch) : Verdict::is_accepted;
+    return number <= sender->last_before_split && publish.is_awaited ? admit_again(publish, epoch)
+                                                                     : Verdict::is_accepted;
   }
   sender->last = number;
   // A refused publish takes its number too, or the next one would count as early.
@@ -74,7 +75,7 @@ SenderTable::Verdict SenderTable::admit_again(const Enqueue& publish, Epoch epoc
 // A contested publish stays contested, so it will not be confirmed without being taken again.
 void SenderTable::on_rejected(const Enqueue& publish) {
   Sender& sender = *find(publish.publisher);
-  if (publish.sequence > sender.last_contested) reject_last(sender);
+  if (publish.sequence > sender.last_before_split) reject_last(sender);
 }
 
 // Records that the publish `sender.last` was rejected. If there is no room for another range, the oldest one is
@@ -92,9 +93,9 @@ void SenderTable::reject_last(Sender& sender) {
   ranges.push_back({sender.last, sender.last});
 }
 
-void SenderTable::contest(Epoch contested) {
-  if (last_epoch_ > contested) return;
-  for (Sender& sender : senders_) sender.last_contested = sender.last;
+void SenderTable::doubt_through(Epoch last_split_epoch) {
+  if (last_epoch_ > last_split_epoch) return;
+  for (Sender& sender : senders_) sender.last_before_split = sender.last;
 }
 
 void SenderTable::encode(ByteBuffer& out) const {
@@ -103,7 +104,7 @@ void SenderTable::encode(ByteBuffer& out) const {
   for (const Sender& sender : senders_) {
     for (const std::uint64_t number :
          {std::uint64_t{sender.node.value}, std::uint64_t{sender.shard}, std::uint64_t{sender.producer}, sender.last,
-          std::max(sender.last_doubtful, sender.last_contested)})
+          std::max(sender.last_doubtful, sender.last_before_split)})
       append_varint(out, number);
     append_varint(out, sender.rejected.size());
     for (const Numbers& range : sender.rejected) {

@@ -42,10 +42,10 @@ class SenderTable {
   // Records that the queue rejected a publish, for example because it is full. If the nack is lost, the resent publish
   // must not be confirmed. Requires: admit() has just returned is_new or may_be_new for this publish.
   void on_rejected(const Enqueue& publish);
-  // Stops confirming the publishes that were accepted in the epochs up to `contested`: if they are resent, the queue
-  // must take them again. After a forced recovery, the other side of the netsplit may win, and may lack those messages.
-  // Has no effect once a publish was accepted in a later epoch.
-  void contest(Epoch contested);
+  // Stops confirming the publishes that were accepted in the epochs up to `last_split_epoch`: if they are resent, the
+  // queue must take them again. After a forced recovery, the other side of the netsplit may win, and may lack those
+  // messages. Has no effect once a publish was accepted in a later epoch.
+  void doubt_through(Epoch last_split_epoch);
   // Returns whether the table must be replicated to the mirrors again, and resets that flag.
   bool take_changed() { return std::exchange(has_changed_, false); }
 
@@ -67,8 +67,8 @@ class SenderTable {
     std::uint64_t last = 0;  // the highest sequence number that admit() has recorded
     // Publishes up to this number are doubtful. Later ones up to `last` were accepted, except those in `rejected`.
     std::uint64_t last_doubtful = 0;
-    std::vector<Numbers> rejected = {};  // the most recent ranges of rejected publishes, ascending
-    std::uint64_t last_contested = 0;    // see contest(); mirrors receive these numbers as doubtful
+    std::vector<Numbers> rejected = {};   // the most recent ranges of rejected publishes, ascending
+    std::uint64_t last_before_split = 0;  // see doubt_through(); mirrors receive these numbers as doubtful
   };
 
   Sender* find(const SessionRef& resender);

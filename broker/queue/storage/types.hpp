@@ -15,7 +15,7 @@
 #include "broker/queue/storage/deduplication_key.hpp"
 #include "broker/queue/storage/delay_clock.hpp"
 #include "broker/queue/storage/position_set.hpp"
-#include "broker/queue/storage/stamp.hpp"
+#include "broker/queue/storage/replica_version.hpp"
 #include "broker/queue/stream/offset_map.hpp"
 
 namespace warren::broker {

@@ -262,11 +262,11 @@ void WalRecordWriter::clock(QueueId queue, ClockReading reading) {
   append_reading(out(), reading);
 }
 
-void WalRecordWriter::stamp(QueueId queue, const ReplicaState& state) {
+void WalRecordWriter::version(QueueId queue, const ReplicaState& state) {
   select_queue(queue, 0);
-  tag(RecordTag::stamp);
+  tag(RecordTag::version);
   append_replica_state(out(), state);
-  stamps_.emplace_back(queue, state);
+  versions_.emplace_back(queue, state);
 }
 
 void WalRecordWriter::definition(std::string_view key, std::string_view value, bool erased) {
@@ -335,7 +335,7 @@ bool WalRecordReader::read_one(RecordTag tag, std::size_t at) {
       record_.first = record_.last = reader_.varint();
       return static_cast<bool>(record_.queue);
     case RecordTag::clock: record_.clock = read_reading(reader_); return static_cast<bool>(record_.queue);
-    case RecordTag::stamp: record_.replica = read_replica_state(reader_); return static_cast<bool>(record_.queue);
+    case RecordTag::version: record_.replica = read_replica_state(reader_); return static_cast<bool>(record_.queue);
     case RecordTag::enqueue_direct: return take_position();
     case RecordTag::senders: {
       const std::size_t high = reader_.octet();

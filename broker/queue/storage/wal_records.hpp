@@ -69,7 +69,7 @@ enum class RecordTag : std::uint8_t {
   offsets = 12,
   clock = 14,
   consumer_nodes = 15,
-  stamp = 16,
+  version = 16,
   enqueue_same_body = 17,
   enqueue_earlier = 18,
   arrivals = 19,
@@ -147,7 +147,7 @@ class WalRecordWriter {
     begin_ = out_.size();
     touched_.clear();
     direct_runs_.clear();
-    stamps_.clear();
+    versions_.clear();
     enqueue_count_ = 0;
     must_precede_store_ = false;
   }
@@ -174,7 +174,7 @@ class WalRecordWriter {
   // The number of messages that were enqueued since the last begin(), including those that bypassed the WAL.
   std::uint64_t enqueue_count() const { return enqueue_count_; }
   // The stamp records since the last begin(), in order.
-  const std::vector<std::pair<QueueId, ReplicaState>>& stamps() const { return stamps_; }
+  const std::vector<std::pair<QueueId, ReplicaState>>& versions() const { return versions_; }
   // Whether the current batch must be fsynced before the store erases more messages: it contains the replacement of a
   // chunk, or forgets the deduplication keys of such messages.
   bool must_precede_store() const { return must_precede_store_; }
@@ -203,7 +203,7 @@ class WalRecordWriter {
   // of the level at first..last that stays in the queue.
   void chunk_dropped(QueueId queue, Level level, Position first, Position last);
   void clock(QueueId queue, ClockReading reading);
-  void stamp(QueueId queue, const ReplicaState& state);
+  void version(QueueId queue, const ReplicaState& state);
   void definition(std::string_view key, std::string_view value, bool erased);
   void senders(QueueId queue, const SenderTable& table);
   void consumer_nodes(QueueId queue, std::span<const NodeId> nodes);
@@ -254,7 +254,7 @@ class WalRecordWriter {
   std::vector<ReferredMessage> referred_;
   ByteBuffer encoded_keys_;  // reused by keys()
   std::vector<DirectRun> direct_runs_;
-  std::vector<std::pair<QueueId, ReplicaState>> stamps_;
+  std::vector<std::pair<QueueId, ReplicaState>> versions_;
   std::uint64_t enqueue_count_ = 0;
   bool must_precede_store_ = false;
   std::size_t direct_after_bytes_ = kNeverDirect;

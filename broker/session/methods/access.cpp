@@ -251,7 +251,7 @@ ClientError queue_unavailable_error(const MethodContext& ctx, std::string_view n
 bool must_await_cluster(const MethodContext& ctx, const ClientError& error) {
   if (is_operator(ctx.session) || ctx.session.is_closed_by_broker) return false;
   if (error.cause == ClientError::Cause::unknown_name)
-    return ctx.step.catalog.standing().must_await(Activity::route, ctx.step.now.instant_ms);
+    return ctx.step.catalog.cluster_state().must_await(Activity::route, ctx.step.now.instant_ms);
   return error.cause == ClientError::Cause::owner_awaited && !is_removal(ctx.channel.method_id);
 }
 

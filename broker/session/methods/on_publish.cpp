@@ -162,7 +162,7 @@ bool matches_cached_route(const MethodContext& ctx, const IncomingPublish& publi
   const CachedRoute& cached = publish.cached_route;
   return cached.exchange_counts != nullptr && cached.catalog_version == ctx.step.catalog.version() && !publish.extras &&
          publish.builder && ctx.step.now.instant_ms < cached.checked_until &&
-         !ctx.step.catalog.standing().is_stale(ctx.step.now.instant_ms);
+         !ctx.step.catalog.cluster_state().is_stale(ctx.step.now.instant_ms);
 }
 
 bool is_delayed(const Catalog& catalog, QueueRef ref) {
@@ -211,7 +211,7 @@ void hold(MethodContext& ctx, std::unique_ptr<IncomingPublish> publish) {
 bool is_route_provisional(const MethodContext& ctx, const IncomingPublish& publish, std::span<const QueueRef> queues) {
   const bool names_known_queue = publish.method.exchange.empty() && !publish.extras && !queues.empty();
   return !names_known_queue &&
-         (publish.choices || ctx.step.catalog.standing().must_await(Activity::drop, ctx.step.now.instant_ms));
+         (publish.choices || ctx.step.catalog.cluster_state().must_await(Activity::drop, ctx.step.now.instant_ms));
 }
 
 // Like dispatch(), for a message that is routed again later. `is_withheld`: its confirm waits for that.
@@ -250,12 +250,13 @@ void dispatch_provisionally(MethodContext& ctx, IncomingPublish& publish, const 
 MethodError publish_to(MethodContext& ctx, std::unique_ptr<IncomingPublish>& incoming, const MessageRef& message,
                        std::span<const QueueRef> queues, ExchangeId exchange) {
   IncomingPublish& publish = *incoming;
-  const Standing& standing = ctx.step.catalog.standing();
-  const bool is_withheld = ctx.channel.mode != ChannelMode::plain && (queues.empty() || withholds_confirms(standing));
+  const ClusterState& cluster_state = ctx.step.catalog.cluster_state();
+  const bool is_withheld =
+      ctx.channel.mode != ChannelMode::plain && (queues.empty() || withholds_confirms(cluster_state));
   bool is_provisional = is_route_provisional(ctx, publish, queues);
   if (is_provisional && !ctx.step.provisional.has_room(is_withheld, queues.empty(),
                                                        ctx.step.settings.provisional_bytes_max)) [[unlikely]] {
-    if (is_withheld && standing.must_await(Activity::drop, ctx.step.now.instant_ms)) {
+    if (is_withheld && cluster_state.must_await(Activity::drop, ctx.step.now.instant_ms)) {
       if (ctx.session.is_closed_by_broker) return precondition_failed("this node's definitions may be out of date");
       publish.held = message;
       hold(ctx, std::move(incoming));
@@ -266,7 +267,7 @@ MethodError publish_to(MethodContext& ctx, std::unique_ptr<IncomingPublish>& inc
   RouteTargets& targets = ctx.step.route_targets;
   resolve_targets(ctx.step.catalog, ctx.session.self.node, queues, targets);
   if (queues.empty() && !is_provisional) [[unlikely]] {
-    targets.may_lack_queues = !standing.allows(Activity::drop, ctx.step.now.instant_ms);
+    targets.may_lack_queues = !cluster_state.allows(Activity::drop, ctx.step.now.instant_ms);
     if (targets.may_lack_queues && ctx.channel.mode == ChannelMode::transactional)
       return precondition_failed("the message reaches no queue, but this node's definitions may be out of date");
   }
@@ -363,7 +364,7 @@ MethodError on_publish(MethodContext& ctx, std::unique_ptr<IncomingPublish>& inc
   }
   Router& router = ctx.step.router;
   publish.choices.reset();
-  if (ctx.step.catalog.standing().must_await(Activity::drop, ctx.step.now.instant_ms)) [[unlikely]]
+  if (ctx.step.catalog.cluster_state().must_await(Activity::drop, ctx.step.now.instant_ms)) [[unlikely]]
     publish.choices.emplace();
   const RoutingExtras extras{more_keys, &properties, publish.choices ? &*publish.choices : nullptr};
   const auto route = router.route(*exchange, publish.method.routing_key, extras, ctx.step.rng, ctx.step.work);
@@ -408,7 +409,7 @@ void on_rerouted(MethodContext& ctx, const Rerouted& rerouted) {
   if (rerouted.was_unplaced && (rerouted.is_final || !route.reached.empty())) --channel.unplaced;
   while (channel.unplaced == 0 && !channel.parked_acks.empty()) ack_buffered(ctx, channel.parked_acks.pop_front());
   const bool may_lack_queues =
-      is_unroutable && !ctx.step.catalog.standing().allows(Activity::drop, ctx.step.now.instant_ms);
+      is_unroutable && !ctx.step.catalog.cluster_state().allows(Activity::drop, ctx.step.now.instant_ms);
   if (is_open && rerouted.is_final) confirms.on_confirm(route.sequence, route.sequence, may_lack_queues);
   ctx.mark_unflushed();
 }

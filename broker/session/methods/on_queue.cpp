@@ -80,7 +80,7 @@ ClientError refuse_deletion(const MethodContext& ctx, std::string_view name, std
 
 // Without a majority the proposal would wait, and could delete messages that other nodes confirm meanwhile.
 MethodError propose_deletion(MethodContext& ctx, const QueueDefinition& queue, std::uint64_t agreed_under) {
-  if (ctx.step.catalog.standing().reported == Situation::minority)
+  if (ctx.step.catalog.cluster_state().reported == ClusterMode::minority)
     return refuse_deletion(ctx, queue.name, "cannot be deleted while no majority of the cluster is reachable");
   ctx.propose(DeleteQueue{queue.ref.id, agreed_under});
   return {};
@@ -98,7 +98,7 @@ MethodError delete_partitioned(MethodContext& ctx, const amqp::QueueDelete& meth
     if (!totals) return {};
     if (method.if_unused && totals->consumers != 0) return refuse_deletion(ctx, queue.name, "in use");
     if (method.if_empty && totals->ready != 0) return refuse_deletion(ctx, queue.name, "not empty");
-    if (has_condition && !ctx.step.catalog.standing().allows(Activity::clean_up, ctx.step.now.instant_ms))
+    if (has_condition && !ctx.step.catalog.cluster_state().allows(Activity::clean_up, ctx.step.now.instant_ms))
       return refuse_deletion(ctx, queue.name,
                              "cannot be deleted with if-empty or if-unused while a node is unreachable");
     ctx.channel.deleted_message_count = totals->ready;
@@ -195,7 +195,7 @@ bool replace_ending_queue(MethodContext& ctx, const QueueDefinition& queue) {
     ctx.propose(DeleteQueue{queue.ref.id});
     return true;
   }
-  if (catalog.standing().is_majority_lost || ctx.session.is_closed_by_broker) return false;
+  if (catalog.cluster_state().is_majority_lost || ctx.session.is_closed_by_broker) return false;
   ctx.channel.awaiting = ChannelWait::cluster;
   return true;
 }

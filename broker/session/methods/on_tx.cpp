@@ -52,8 +52,8 @@ void publish_buffered(MethodContext& ctx, BufferedPublish publish) {
   }
   for (const ExchangeId exchange : publish.history_exchanges)
     ctx.step.history.push_back({exchange, publish.message, ctx.session.self});
-  const bool is_withheld =
-      publish.provisional && (publish.provisional->reached.empty() || withholds_confirms(ctx.step.catalog.standing()));
+  const bool is_withheld = publish.provisional && (publish.provisional->reached.empty() ||
+                                                   withholds_confirms(ctx.step.catalog.cluster_state()));
   const std::uint64_t sequence = expect_confirms(ctx, transaction.unconfirmed, targets, is_withheld);
   enqueue(ctx, std::move(publish.message), targets.queues, sequence, publish.route);
   if (!publish.provisional) return;

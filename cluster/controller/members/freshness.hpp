@@ -48,7 +48,7 @@ class Freshness {
 
   // The part of a heartbeat for this peer.
   FreshnessReport report_for(NodeId peer, const ClusterView& view, Instant now) const;
-  // See broker::Standing::current_until.
+  // See broker::ClusterState::current_until.
   Instant current_until() const { return current_until_; }
   // Whether the lease had expired at the last step.
   bool is_stale() const { return stale_since_ != kNever; }

@@ -58,7 +58,7 @@ ForwardResult forward_result(ProposalSeq seq, const raft::ProposalResult& result
 // never sees.
 bool may_have_second_owner(QueueId id, const broker::Catalog& catalog) {
   const broker::QueueDefinition* queue = catalog.queue(id);
-  if (queue == nullptr || !queue->history->contested) return false;
+  if (queue == nullptr || !queue->history->last_split_epoch) return false;
   bool is_any_cut_off = false;
   catalog.for_each_node(
       [&](const broker::NodeDefinition& node) { is_any_cut_off |= !node.running && node.may_return; });

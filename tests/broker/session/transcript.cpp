@@ -56,11 +56,11 @@ void Transcript::reroute() {
 }
 
 bool Transcript::on_definitions(std::string_view rest) {
-  Standing standing;
-  if (rest != "current") standing.current_until = 0;
-  standing.is_stale_for_long = rest == "stale for long";
-  standing.has_disc_node = rest != "stale without a disc node";
-  fixture_.catalog.set_standing(standing);
+  ClusterState cluster_state;
+  if (rest != "current") cluster_state.current_until = 0;
+  cluster_state.is_stale_for_long = rest == "stale for long";
+  cluster_state.has_disc_node = rest != "stale without a disc node";
+  fixture_.catalog.set_cluster_state(cluster_state);
   reroute();
   session_.on_peer_change(WaitsEnded{}, fixture_.context);
   return rest == "current" || rest.starts_with("stale");

@@ -67,7 +67,7 @@ TEST_CASE_FIXTURE(Examined, "a peer that processes nothing is a problem") {
 
 TEST_CASE("a running node that cannot prove that its definitions are current is a problem") {
   ClusterStatus cluster;
-  cluster.situation = broker::Situation::unsure;
+  cluster.cluster_mode = broker::ClusterMode::unsure;
   ProblemList problems;
   find_cluster_problems(cluster, broker::Catalog(), problems);
   const JsonMap report = problems.report([](std::string_view) { return true; }, true);

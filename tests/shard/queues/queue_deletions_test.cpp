@@ -266,12 +266,12 @@ TEST_CASE("the veto of another partition ends the agreement") {
 }
 
 TEST_CASE_FIXTURE(DeletionFixture, "if-empty fails only if an unmerged replica may have what damage has taken") {
-  broker::UnmergedReplica replica{.node = kPeerNode, .stamp = {{queue.epoch, 1}}, .gaps = {1, 2}};
+  broker::UnmergedReplica replica{.node = kPeerNode, .version = {{queue.epoch, 1}}, .gaps = {1, 2}};
   broker::Delete request{kConsumerSession, kChannel, false, true};
   bool is_refused = false;
   SUBCASE("the owner's replica was intact") {}
   SUBCASE("it was damaged") {
-    replica.stamp.reset();
+    replica.version.reset();
     SUBCASE("with if-empty") { is_refused = true; }
     SUBCASE("without a condition") { request.if_empty = false; }
   }

@@ -75,7 +75,9 @@ struct CandidateFixture : shard::testing::MirroredHostFixture {
     outbound_replication.clear();
     reconcile(id);
   }
-  void answer(std::uint64_t batch) { receive(id, mirror::StampResponse{{{Epoch(1), batch}, broker::Trust::verified}}); }
+  void answer(std::uint64_t batch) {
+    receive(id, mirror::VersionResponse{{{Epoch(1), batch}, broker::Trust::verified}});
+  }
 
   QueueId id;
 };
@@ -225,10 +227,10 @@ TEST_CASE_FIXTURE(CandidateFixture, "a candidate serves and replicates only when
   CHECK(host.is_candidate(id));
   CHECK(host.queue(id).stats().ready == 0);
   REQUIRE(outbound_replication.size() == 1);
-  CHECK(std::holds_alternative<mirror::StampRequest>(outbound_replication.front().message.content));
+  CHECK(std::holds_alternative<mirror::VersionRequest>(outbound_replication.front().message.content));
   answer(3);
   CHECK_FALSE(host.is_candidate(id));
-  CHECK(host.replica_state(id).value().stamp.epoch == catalog.queue(id)->ref.epoch);
+  CHECK(host.replica_state(id).value().version.epoch == catalog.queue(id)->ref.epoch);
   CHECK(requeued_commands.size() == 1);
   CHECK(last_sent<mirror::StartReplication>().replication_id != 0);
 }
@@ -239,8 +241,8 @@ TEST_CASE_FIXTURE(CandidateFixture, "a candidate that has lost keeps its stamp, 
   apply(proposals.front().command);
   reconcile(id);
   CHECK_FALSE(host.has(id));
-  receive(id, mirror::StampRequest{});
-  CHECK(last_sent<mirror::StampResponse>().replica.stamp == broker::Stamp{Epoch(1), 3});
+  receive(id, mirror::VersionRequest{});
+  CHECK(last_sent<mirror::VersionResponse>().replica.version == broker::ReplicaVersion{Epoch(1), 3});
 }
 
 TEST_CASE_FIXTURE(CandidateFixture, "a mirror does not answer a candidate of an epoch that it does not know yet") {
@@ -248,7 +250,7 @@ TEST_CASE_FIXTURE(CandidateFixture, "a mirror does not answer a candidate of an 
   apply(proposals.at(0).command);
   reconcile(id);
   outbound_replication.clear();
-  mirror::ReplicationMessage early{{id, Epoch(catalog.queue(id)->ref.epoch.value + 1)}, mirror::StampRequest{}};
+  mirror::ReplicationMessage early{{id, Epoch(catalog.queue(id)->ref.epoch.value + 1)}, mirror::VersionRequest{}};
   host.on_replication(kOther, early, now, effects);
   CHECK(outbound_replication.empty());
 }

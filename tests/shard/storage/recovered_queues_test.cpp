@@ -298,19 +298,19 @@ TEST_CASE("delivery counts are recovered from a checkpoint and the later records
 TEST_CASE("a stamp is void if it covers messages that bypassed the WAL and never reached the store") {
   for (const bool is_stored : {true, false}) {
     shard::RecoveredQueues queues;
-    broker::WalRecord stamp, direct;
-    stamp.tag = broker::RecordTag::stamp;
+    broker::WalRecord version, direct;
+    version.tag = broker::RecordTag::version;
     direct.tag = broker::RecordTag::enqueue_direct;
-    stamp.queue = direct.queue = QueueId(1);
+    version.queue = direct.queue = QueueId(1);
     direct.first = direct.last = 1;
-    stamp.replica.stamp = {Epoch(1), 1};
-    REQUIRE(queues.apply(stamp));
+    version.replica.version = {Epoch(1), 1};
+    REQUIRE(queues.apply(version));
     REQUIRE(queues.apply(direct, is_stored));
-    stamp.replica.stamp.batch = 2;
-    REQUIRE(queues.apply(stamp, is_stored));
-    CHECK(queues.has_void_stamps() != is_stored);
+    version.replica.version.batch = 2;
+    REQUIRE(queues.apply(version, is_stored));
+    CHECK(queues.has_void_versions() != is_stored);
     std::uint64_t batch = 0;
-    queues.take([&](const broker::RecoveredQueue& queue) { batch = queue.replica.stamp.batch; });
+    queues.take([&](const broker::RecoveredQueue& queue) { batch = queue.replica.version.batch; });
     CHECK(batch == (is_stored ? 2 : 1));
   }
 }

@@ -182,7 +182,7 @@ TEST_CASE("the progress of a WAL, the state of a copy and the mark of damage kee
 TEST_CASE("a copy that comes from the store is not verified") {
   const broker::ReplicaState verified{{Epoch(2), 300}, broker::Trust::verified};
   CHECK(decode_replica_state(replica_state_key(QueueId(1)), encoded(verified)).value().state ==
-        broker::ReplicaState{verified.stamp, broker::Trust::unverified});
+        broker::ReplicaState{verified.version, broker::Trust::unverified});
 }
 
 }  // namespace warren::store_codec_test

@@ -244,7 +244,7 @@ TEST_CASE("a write of transient definitions, deliveries and acks needs no sync, 
   CHECK_FALSE(tracker.needs_sync());
   CHECK(tracker.awaited_items() == 0);
   SUBCASE("a confirm") { tracker.events_when_durable().emplace_back(); }
-  SUBCASE("replication") { tracker.records().stamp(kOne, {}); }
+  SUBCASE("replication") { tracker.records().version(kOne, {}); }
   SUBCASE("the store") { tracker.records().chunk_dropped(kOne, 0, 1, 2); }
   CHECK(tracker.needs_sync());
 }

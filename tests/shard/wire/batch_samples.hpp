@@ -193,8 +193,8 @@ inline ShardBatch sample_batch() {
   batch.replication.push_back({kQueue, mirror::PositionsResponse{8, false, {{2, 2}, {4, 1ull << 45}}, false}});
   batch.replication.push_back({kQueue, mirror::DigestRequest{8, 2, 1ull << 45}});
   batch.replication.push_back({kQueue, mirror::DigestResponse{8, 2, {{2, ~0ull}, {1ull << 45, 1}}}});
-  batch.replication.push_back({kQueue, mirror::StampRequest{}});
-  batch.replication.push_back({kQueue, mirror::StampResponse{{{Epoch(67), 300}, Trust::damaged}, true, 1ull << 45}});
+  batch.replication.push_back({kQueue, mirror::VersionRequest{}});
+  batch.replication.push_back({kQueue, mirror::VersionResponse{{{Epoch(67), 300}, Trust::damaged}, true, 1ull << 45}});
   batch.replication.push_back({kQueue, mirror::RepairRequest{9, {{2, 2}, {4, 1ull << 45}}}});
   batch.replication.push_back({kQueue, mirror::RepairResponse{9, records}});
   return batch;

@@ -38,7 +38,7 @@ sim_sources += files(
   'pauses/pause_client.cpp',
   'pauses/pause_work.cpp',
   'quorum/quorum_work.cpp',
-  'quorum/stamp_checks.cpp',
+  'quorum/version_checks.cpp',
   'refusals.cpp',
   'remedies/cut_off_node.cpp',
   'remedies/remedy_work.cpp',

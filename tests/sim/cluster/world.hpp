@@ -61,7 +61,7 @@ class World {
   friend class OverloadWork;
   friend class PauseWork;
   friend class QuorumWork;
-  friend class StampChecks;
+  friend class VersionChecks;
   friend class RegistryWork;
   friend class RemedyWork;
   friend class RetryWork;

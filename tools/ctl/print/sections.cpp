@@ -158,9 +158,9 @@ std::string print_cluster_status(const JsonMap& cells) {
     basics.push_back(fmt::format("This node is waiting for: {}", waits_for));
   if (const JsonValue* majority = cells.if_contains("majority"); majority != nullptr && !flag_of(cells, "majority"))
     basics.emplace_back("This node cannot reach a majority of the cluster");
-  const std::string_view situation = text_of(cells, "situation");
-  if (situation == "pair_survivor") basics.emplace_back("This node has continued alone, without its only peer");
-  if (situation == "no_disc_node") basics.emplace_back("No disc node is running: definitions cannot be changed");
+  const std::string_view cluster_mode = text_of(cells, "situation");
+  if (cluster_mode == "pair_survivor") basics.emplace_back("This node has continued alone, without its only peer");
+  if (cluster_mode == "no_disc_node") basics.emplace_back("No disc node is running: definitions cannot be changed");
   sections.add("Basics", basics);
   sections.add("Disk Nodes", texts(list_of(cells, "disk_nodes")));
   if (const JsonList& ram = list_of(cells, "ram_nodes"); !ram.empty()) sections.add("RAM Nodes", texts(ram));

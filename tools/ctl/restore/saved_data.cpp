@@ -185,7 +185,7 @@ bool SavedData::is_incomplete(const std::string& vhost, std::string_view queue) 
            const broker::QueueDefinition* part = state_->catalog->queue(id);
            // A node that stops in order loses its place, but keeps its copy with a stamp.
            const auto replica = state_->queues.find(id);
-           const bool has_caught_up = replica != state_->queues.end() && replica->second.replica.stamp.epoch;
+           const bool has_caught_up = replica != state_->queues.end() && replica->second.replica.version.epoch;
            return !has_caught_up && (part == nullptr || (part->owner != node && !contains(part->in_sync, node)));
          });
 }

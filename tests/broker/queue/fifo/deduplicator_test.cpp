@@ -182,7 +182,7 @@ TEST_CASE("a node that continues alone forgets the keys of queued messages that 
   std::vector<PositionRange> kept{{1, 1}};
   SUBCASE("all of them") {}
   SUBCASE("except those that were replicated") { contents.replicated_end = 3, kept = {{1, 2}}; }
-  SUBCASE("only once") { contents.replica.stamp.epoch = Epoch(2), kept = {{1, 3}}; }
+  SUBCASE("only once") { contents.replica.version.epoch = Epoch(2), kept = {{1, 3}}; }
   check_keys(contents, Epoch(1));
   CHECK(contents.storage->keys()->positions().ranges() == kept);
 }

@@ -78,12 +78,12 @@ TEST_CASE("a repeat from before the start of the table may be a duplicate, and a
 
 TEST_CASE("a publish that the queue accepted in a contested epoch is enqueued again before it is confirmed") {
   SenderTable table = table_with(1);
-  table.contest(kFirst);
+  table.doubt_through(kFirst);
   Enqueue awaited = publish(1, kFirst);
   awaited.is_awaited = true;
   CHECK(table.admit(awaited, kSecond) == may_be_new);
   CHECK(table.admit(publish(2, kFirst), kSecond) == is_new);
-  table.contest(kFirst);
+  table.doubt_through(kFirst);
   CHECK(table.admit(publish(2, kSecond), kSecond) == is_accepted);
 }
 

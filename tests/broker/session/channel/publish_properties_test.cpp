@@ -122,10 +122,10 @@ TEST_CASE("the time and node of arrival replace those of the publisher only if t
   SessionSettings settings;
   settings.arrival_headers = {.timestamp = Mode::unless_present};
   const PropertyRules rules{.user = "guest", .reply_address = {}, .adds_headers = &settings, .now_ms = 7500};
-  const amqp::Properties stamped = PreparedPublish({}, rules).decoded();
-  CHECK(stamped.timestamp == 7);
-  CHECK(*stamped.headers.find("timestamp_in_ms") == amqp::Value(std::int64_t{7500}));
-  CHECK(stamped.headers.size() == 1);
+  const amqp::Properties versioned = PreparedPublish({}, rules).decoded();
+  CHECK(versioned.timestamp == 7);
+  CHECK(*versioned.headers.find("timestamp_in_ms") == amqp::Value(std::int64_t{7500}));
+  CHECK(versioned.headers.size() == 1);
   CHECK(PreparedPublish({.timestamp = 1}, rules).decoded().timestamp == 1);
   settings.arrival_headers = {Mode::overwrite, Mode::overwrite};
   const amqp::Properties replaced = PreparedPublish({.timestamp = 1}, rules).decoded();

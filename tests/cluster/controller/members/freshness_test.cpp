@@ -24,7 +24,7 @@ struct CurrentCluster : ControllerCluster {
     REQUIRE(add_vhost(1, "v") == "");
   }
 
-  bool may_drop(std::uint32_t at) { return node(at).controller->standing(now).allows(Activity::drop, now); }
+  bool may_drop(std::uint32_t at) { return node(at).controller->cluster_state(now).allows(Activity::drop, now); }
 
   // Declares an exchange on the first node. Returns how long the answer took.
   Instant declare(std::string name) {
@@ -91,7 +91,7 @@ TEST_CASE("a node that is cut off stops holding messages after the wait limit") 
   CurrentCluster cluster(3);
   cluster.node(3).disconnected = true;
   const auto holds = [&] {
-    return cluster.node(3).controller->standing(cluster.now).must_await(Activity::drop, cluster.now);
+    return cluster.node(3).controller->cluster_state(cluster.now).must_await(Activity::drop, cluster.now);
   };
   cluster.advance(cluster.settings.wait_limit_ms);
   CHECK(holds());

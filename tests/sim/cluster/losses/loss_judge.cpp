@@ -105,7 +105,7 @@ void LossJudge::on_catalog(const broker::Catalog& catalog) {
     if (version >= known.version && !queue.has_members() && !catalog.has_mirror_policy(queue.ref.id))
       ledger_.forget_former_mirrors(queue.ref.id);
     if (version <= known.version) return;
-    if (queue.has_members() && queue.history->contested) forced_.insert(queue.name);
+    if (queue.has_members() && queue.history->last_split_epoch) forced_.insert(queue.name);
     known = {version, queue.name, queue.has_members() ? broker::members_of(queue) : std::vector<NodeId>()};
     // The catalog does not retain a mirror that loses its place at the first level, even if the level rises later.
     if (catalog.feature_level() < kRetainedReplicas.level) ledger_.forget_former_mirrors(queue.ref.id);

@@ -70,8 +70,8 @@ void QuorumWork::observe(const Member& member, ShardIndex index, const shard::Sh
     ++wal.last_write;
     broker::WalRecordReader reader = wal.follower.read(write);
     while (const broker::WalRecord* record = reader.next()) {
-      if (record->tag == broker::RecordTag::stamp)
-        stamps_.on_stamp(member.identity.self, record->queue, record->replica.stamp);
+      if (record->tag == broker::RecordTag::version)
+        versions_.on_version(member.identity.self, record->queue, record->replica.version);
       if (!record->has_message()) continue;
       if (const auto publish = on_written(member, *record->message.build()))
         wal.unsynced.emplace_back(wal.last_write, *publish);
@@ -83,7 +83,7 @@ void QuorumWork::observe(const Member& member, ShardIndex index, const shard::Sh
         if (const auto publish = on_written(member, *stored.message)) synced_[*publish].insert(member.identity.self);
   if (index == shard::kControllerShard && member.shard->catalog().revision() != member.seen_revision)
     on_new_catalog(member.shard->catalog());
-  if (!has_forked_) stamps_.observe(member, index, effects);
+  if (!has_forked_) versions_.observe(member, index, effects);
 }
 
 void QuorumWork::on_durable(const Member& member, ShardIndex index, shard::WriteNumber write) {

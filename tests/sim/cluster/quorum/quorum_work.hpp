@@ -13,7 +13,7 @@
 
 #include "base/rng.hpp"
 #include "tests/sim/cluster/member.hpp"
-#include "tests/sim/cluster/quorum/stamp_checks.hpp"
+#include "tests/sim/cluster/quorum/version_checks.hpp"
 #include "tests/sim/cluster/wal_follower.hpp"
 
 namespace warren::sim::multi_node {
@@ -26,7 +26,7 @@ inline constexpr char kQuorumPrefix = 'q';
 class QuorumWork {
  public:
   // Requires: the world outlives it.
-  QuorumWork(World& world, std::uint64_t seed) : world_(world), rng_(seed), stamps_(world) {}
+  QuorumWork(World& world, std::uint64_t seed) : world_(world), rng_(seed), versions_(world) {}
 
   // One action of an operator.
   void operate(Member& at);
@@ -66,7 +66,7 @@ class QuorumWork {
   std::map<std::size_t, std::set<NodeId>> nodes_;   // by publish: those that have written it
   std::map<std::size_t, std::set<NodeId>> synced_;  // those of them on which it may be durable
   std::map<std::pair<MemberIndex, ShardIndex>, Wal> wals_;
-  StampChecks stamps_;
+  VersionChecks versions_;
   std::map<std::string, Group> groups_;  // by name
   bool has_forked_ = false;
 };

@@ -104,7 +104,7 @@ void RetryWork::observe(const Member& member) {
   if (vhost == nullptr || catalog.counters().generations.ids.empty()) return;
   for (Flow& flow : flows_) {
     const broker::QueueDefinition* queue = catalog.find_queue(vhost->id, flow.ledger.queue());
-    if (queue != nullptr && queue->history->contested)
+    if (queue != nullptr && queue->history->last_split_epoch)
       flow.ledger.promises().remembers_confirmed = flow.ledger.promises().is_exactly_once = false;
   }
 }

@@ -13,13 +13,13 @@ namespace warren::sim::multi_node {
 
 class World;
 
-class StampChecks {
+class VersionChecks {
  public:
   // Requires: the world outlives it.
-  explicit StampChecks(World& world) : world_(world) {}
+  explicit VersionChecks(World& world) : world_(world) {}
 
   // The node has written this stamp of the queue to its WAL.
-  void on_stamp(NodeId node, QueueId queue, const broker::Stamp& stamp);
+  void on_version(NodeId node, QueueId queue, const broker::ReplicaVersion& version);
   // Call after every step, when its stamps are noted. Requires: no forced recovery has happened, because the epochs of
   // two generations cannot be compared.
   void observe(const Member& member, ShardIndex index, const shard::ShardEffects& effects);
@@ -33,7 +33,7 @@ class StampChecks {
   void check_confirm(const Member& owner, const broker::QueueDefinition& queue);
 
   World& world_;
-  std::map<std::pair<NodeId, QueueId>, Epoch> stamped_;                   // the highest epoch so far
+  std::map<std::pair<NodeId, QueueId>, Epoch> versioned_;                 // the highest epoch so far
   std::map<std::tuple<NodeId, std::uint64_t, QueueId>, Epoch> answered_;  // by process: its last election
   std::map<Producer, QueueId> queue_of_;
   std::map<std::pair<MemberIndex, ShardIndex>, broker::CatalogVersion> versions_;  // after the last step of a shard

@@ -13,10 +13,10 @@ namespace warren::broker {
 // Identifies the last replication batch that a replica has applied without gaps. It corresponds to Raft's last log term
 // and index, and is compared in the same way: epoch 67, batch 0 is more recent than epoch 1, batch 900, because the
 // owner of epoch 67 began with every confirmed message. Zero: the replica has never caught up with an owner.
-struct Stamp {
+struct ReplicaVersion {
   Epoch epoch = {};
   std::uint64_t batch = 0;  // batch number within the epoch; 0: the contents with which the owner began
-  friend constexpr auto operator<=>(const Stamp&, const Stamp&) = default;
+  friend constexpr auto operator<=>(const ReplicaVersion&, const ReplicaVersion&) = default;
 };
 
 // How far a replica's stamp can be trusted. Raft assumes that a disk keeps everything that was fsynced, but Warren does
@@ -34,7 +34,7 @@ enum class Trust : std::uint8_t {
 };
 
 struct ReplicaState {
-  Stamp stamp = {};
+  ReplicaVersion version = {};
   Trust trust = Trust::unverified;
   friend constexpr bool operator==(const ReplicaState&, const ReplicaState&) = default;
 };
@@ -45,15 +45,15 @@ inline constexpr ReplicaState kDroppedReplica{{}, Trust::damaged};
 
 // Appends the on-disk form of a replica's state: epoch, batch, and one octet that says whether the replica is damaged.
 inline void append_replica_state(ByteBuffer& out, const ReplicaState& state) {
-  append_varint(out, state.stamp.epoch.value);
-  append_varint(out, state.stamp.batch);
+  append_varint(out, state.version.epoch.value);
+  append_varint(out, state.version.batch);
   *out.extend(1) = state.trust == Trust::damaged ? 1 : 0;
 }
 
 // Decodes a replica's state from disk, so the result is never Trust::verified. The caller must check reader.ok().
 inline ReplicaState read_replica_state(VarintReader& reader) {
-  const Stamp stamp{Epoch(reader.varint()), reader.varint()};
-  return {stamp, reader.octet() == 0 ? Trust::unverified : Trust::damaged};
+  const ReplicaVersion version{Epoch(reader.varint()), reader.varint()};
+  return {version, reader.octet() == 0 ? Trust::unverified : Trust::damaged};
 }
 
 }  // namespace warren::broker

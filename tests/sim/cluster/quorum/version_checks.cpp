@@ -1,4 +1,4 @@
-#include "tests/sim/cluster/quorum/stamp_checks.hpp"
+#include "tests/sim/cluster/quorum/version_checks.hpp"
 
 #include <algorithm>
 #include <variant>
@@ -18,12 +18,12 @@ const broker::QueueDefinition* find_with_members(const broker::Catalog& catalog,
 
 }  // namespace
 
-void StampChecks::on_stamp(NodeId node, QueueId queue, const broker::Stamp& stamp) {
-  Epoch& highest = stamped_[{node, queue}];
-  highest = std::max(highest, stamp.epoch);
+void VersionChecks::on_version(NodeId node, QueueId queue, const broker::ReplicaVersion& version) {
+  Epoch& highest = versioned_[{node, queue}];
+  highest = std::max(highest, version.epoch);
 }
 
-void StampChecks::observe(const Member& member, ShardIndex index, const shard::ShardEffects& effects) {
+void VersionChecks::observe(const Member& member, ShardIndex index, const shard::ShardEffects& effects) {
   const broker::Catalog& catalog = member.threads[index].shard->catalog();
   // Otherwise a confirm of this step may be from before the change.
   const bool has_same_catalog = std::exchange(versions_[{member.index, index}], catalog.version()) == catalog.version();
@@ -48,14 +48,14 @@ void StampChecks::observe(const Member& member, ShardIndex index, const shard::S
   // Last, because the batches to different nodes do not show whether an ack of this step came before the answer.
   for (const shard::SendToPeer& send : effects.peer_batches)
     for (const mirror::ReplicationMessage& message : send.batch.replication) {
-      if (!std::holds_alternative<mirror::StampResponse>(message.content)) continue;
+      if (!std::holds_alternative<mirror::VersionResponse>(message.content)) continue;
       Epoch& answered = answered_[{member.identity.self, member.identity.incarnation, message.queue.id}];
       answered = std::max(answered, message.queue.epoch);
     }
 }
 
 // Otherwise the former owner could confirm a message of which the candidate has not learned.
-void StampChecks::check_fence(const Member& member, const mirror::ReplicationMessage& sent) {
+void VersionChecks::check_fence(const Member& member, const mirror::ReplicationMessage& sent) {
   const Epoch answered = answered_[{member.identity.self, member.identity.incarnation, sent.queue.id}];
   if (std::holds_alternative<mirror::ReplicationAck>(sent.content) && sent.queue.epoch < answered)
     world_.sim_.fail("a member that has answered a candidate ignores the former owner",
@@ -64,11 +64,12 @@ void StampChecks::check_fence(const Member& member, const mirror::ReplicationMes
 }
 
 // An owner only removes messages of former epochs, so a copy that has caught up with it has all that are left.
-void StampChecks::check_contents(const Member& member, const broker::QueueDefinition& queue) {
+void VersionChecks::check_contents(const Member& member, const broker::QueueDefinition& queue) {
   const mirror::Mirror* replica = member.host_of(queue).mirrors().find(queue.ref.id);
   const Member* owner = world_.running(queue.owner);
   if (replica == nullptr || owner == nullptr || !owner->host_of(queue).has(queue.ref.id)) return;
-  if (replica->replica().trust != broker::Trust::verified || replica->replica().stamp.epoch != queue.ref.epoch) return;
+  if (replica->replica().trust != broker::Trust::verified || replica->replica().version.epoch != queue.ref.epoch)
+    return;
   const broker::QueueMessages& messages = owner->host_of(queue).queue(queue.ref.id).messages();
   if (messages.ref() != queue.ref) return;
   const broker::PositionSet older = messages.positions().below(broker::first_position(queue.ref.epoch));
@@ -78,15 +79,15 @@ void StampChecks::check_contents(const Member& member, const broker::QueueDefini
 }
 
 // Otherwise the next election could choose a copy that lacks what this owner has inherited and confirmed.
-void StampChecks::check_confirm(const Member& owner, const broker::QueueDefinition& queue) {
+void VersionChecks::check_confirm(const Member& owner, const broker::QueueDefinition& queue) {
   if (queue.ref.epoch == Epoch(1) || queue.owner != owner.identity.self) return;
-  const auto has_stamp = [&](NodeId node) {
-    return node == queue.owner || stamped_[{node, queue.ref.id}] >= queue.ref.epoch;
+  const auto has_version = [&](NodeId node) {
+    return node == queue.owner || versioned_[{node, queue.ref.id}] >= queue.ref.epoch;
   };
-  const auto stamps = static_cast<std::size_t>(std::ranges::count_if(broker::members_of(queue), has_stamp));
-  if (stamps + queue.group->vacant_seats < broker::majority_of(queue))
+  const auto versions = static_cast<std::size_t>(std::ranges::count_if(broker::members_of(queue), has_version));
+  if (versions + queue.group->vacant_seats < broker::majority_of(queue))
     world_.sim_.fail("an owner confirms only when a majority has a stamp of its epoch", "{} in epoch {} with {}",
-                     queue.name, queue.ref.epoch.value, stamps);
+                     queue.name, queue.ref.epoch.value, versions);
 }
 
 }  // namespace warren::sim::multi_node

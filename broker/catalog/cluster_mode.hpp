@@ -11,7 +11,7 @@
 namespace warren::broker {
 
 // A node is in exactly one situation. If several descriptions fit, the last one applies.
-enum class Situation : std::uint8_t {
+enum class ClusterMode : std::uint8_t {
   majority,       // it reaches a majority of the voters, including a disc node
   no_disc_node,   // it reaches a majority, but no disc node
   pair_survivor,  // it continues without the only other node of its cluster
@@ -37,7 +37,7 @@ enum class Permit : std::uint8_t {
   unless_stalled,  // not just after a stall of this process, during which its queues may have failed over
 };
 
-constexpr Permit permit_for(Situation situation, Activity activity) {
+constexpr Permit permit_for(ClusterMode cluster_mode, Activity activity) {
   using enum Permit;
   // clang-format off
   constexpr Permit kPermits[5][7] = {
@@ -49,21 +49,21 @@ constexpr Permit permit_for(Situation situation, Activity activity) {
       {if_current, unless_stalled, unless_stalled, no,        if_current, no,       no},            // minority
   };
   // clang-format on
-  return kPermits[static_cast<std::size_t>(situation)][static_cast<std::size_t>(activity)];
+  return kPermits[static_cast<std::size_t>(cluster_mode)][static_cast<std::size_t>(activity)];
 }
 
 // The name that cluster_status and the metrics use.
-constexpr std::string_view situation_text(Situation situation) {
+constexpr std::string_view cluster_mode_text(ClusterMode cluster_mode) {
   constexpr std::string_view kTexts[] = {"majority", "no_disc_node", "pair_survivor", "unsure", "minority"};
-  return kTexts[static_cast<std::size_t>(situation)];
+  return kTexts[static_cast<std::size_t>(cluster_mode)];
 }
 
 // A node's situation, with the facts on which its permits depend. The controller determines it, and gives it to every
 // shard. The default is that of a single node.
-struct Standing {
-  Situation reported = Situation::majority;  // when the controller last looked; see situation()
-  bool has_disc_node = true;                 // a disc voter is reachable
-  bool is_stalled = false;                   // see Permit::unless_stalled
+struct ClusterState {
+  ClusterMode reported = ClusterMode::majority;  // when the controller last looked; see cluster_mode()
+  bool has_disc_node = true;                     // a disc voter is reachable
+  bool is_stalled = false;                       // see Permit::unless_stalled
   // Until this time on the node's clock, no client has been told of a declaration that this node lacks. It is a time
   // and not a flag, so that it also expires while the process is paused.
   Instant current_until = kNever;
@@ -77,17 +77,17 @@ struct Standing {
   // messages.
   bool has_rejoining_peer = false;
 
-  friend bool operator==(const Standing&, const Standing&) = default;
+  friend bool operator==(const ClusterState&, const ClusterState&) = default;
 
   // Whether a client may have been told of a declaration that this node lacks. A route that is found now is then stale.
   bool is_stale(Instant now) const { return now >= current_until; }
 
-  Situation situation(Instant now) const {
-    return reported != Situation::minority && (is_stalled || is_stale(now)) ? Situation::unsure : reported;
+  ClusterMode cluster_mode(Instant now) const {
+    return reported != ClusterMode::minority && (is_stalled || is_stale(now)) ? ClusterMode::unsure : reported;
   }
 
   bool allows(Activity activity, Instant now) const {
-    switch (permit_for(situation(now), activity)) {
+    switch (permit_for(cluster_mode(now), activity)) {
       case Permit::yes: return true;
       case Permit::if_current: return !is_stale(now);
       case Permit::if_disc_node: return has_disc_node;
