@@ -74,9 +74,10 @@ void FailureDetector::on(const ObserverReport& input) {
   Peer& peer = found->second;
   peer.reported_at = now_;
   peer.has_reported = true;
-  peer.reported_silent = input.silent;
+  peer.reported_unresponsive = input.unresponsive;
   for (const auto& [id, other] : peers_)
-    if (id != input.observer && !input.peers.empty() && !contains(input.peers, id)) peer.reported_silent.push_back(id);
+    if (id != input.observer && !input.peers.empty() && !contains(input.peers, id))
+      peer.reported_unresponsive.push_back(id);
   peer.reported_unreachable.clear();
   for (const NodeId node : input.unreachable)
     if (node != input.observer && (node == self_ || peers_.contains(node)) &&
@@ -144,8 +145,8 @@ bool FailureDetector::has_recent_report(const Peer& peer) const {
   return peer.has_reported && now_ - peer.reported_at <= settings_.down_after_ms;
 }
 
-bool FailureDetector::is_silent(const Peer& peer) const {
-  return !peer.is_unreachable && (!peer.has_sent || now_ - peer.last_received_at > settings_.silent_after_ms());
+bool FailureDetector::is_unresponsive(const Peer& peer) const {
+  return !peer.is_unreachable && (!peer.has_sent || now_ - peer.last_received_at > settings_.unresponsive_after_ms());
 }
 
 std::vector<NodeId> FailureDetector::peers() const {
@@ -154,11 +155,11 @@ std::vector<NodeId> FailureDetector::peers() const {
   return all;
 }
 
-std::vector<NodeId> FailureDetector::silent_peers() const {
-  std::vector<NodeId> silent;
+std::vector<NodeId> FailureDetector::unresponsive_peers() const {
+  std::vector<NodeId> unresponsive;
   for (const auto& [id, peer] : peers_)
-    if (is_silent(peer)) silent.push_back(id);
-  return silent;
+    if (is_unresponsive(peer)) unresponsive.push_back(id);
+  return unresponsive;
 }
 
 bool FailureDetector::is_unreachable(NodeId node) const {
@@ -166,7 +167,7 @@ bool FailureDetector::is_unreachable(NodeId node) const {
   return found != peers_.end() && found->second.is_unreachable;
 }
 
-bool FailureDetector::is_silent_since(NodeId node, Instant time) const {
+bool FailureDetector::is_unresponsive_since(NodeId node, Instant time) const {
   const auto found = peers_.find(node);
   return found != peers_.end() && found->second.last_received_at <= time;
 }
@@ -175,14 +176,15 @@ Reachability FailureDetector::reachability(NodeId observer, NodeId node) const {
   if (observer == node) return Reachability::reachable;
   if (observer == self_) {
     const auto found = peers_.find(node);
-    if (found == peers_.end() || is_silent(found->second)) return Reachability::unknown;
+    if (found == peers_.end() || is_unresponsive(found->second)) return Reachability::unknown;
     return found->second.is_unreachable ? Reachability::unreachable : Reachability::reachable;
   }
   const auto found = peers_.find(observer);
   if (found == peers_.end() || !has_recent_report(found->second)) return Reachability::unknown;
   const Peer& peer = found->second;
   if (contains(peer.reported_unreachable, node)) return Reachability::unreachable;
-  return is_silent(peer) || contains(peer.reported_silent, node) ? Reachability::unknown : Reachability::reachable;
+  return is_unresponsive(peer) || contains(peer.reported_unresponsive, node) ? Reachability::unknown
+                                                                             : Reachability::reachable;
 }
 
 std::vector<NodeId> FailureDetector::own_report() const {

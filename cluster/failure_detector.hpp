@@ -24,10 +24,10 @@ struct DetectorSettings {
 
   // A peer is *silent* after this time without a message. It is not unreachable yet, but it no longer counts as
   // evidence that a connection works.
-  Instant silent_after_ms() const { return 3 * heartbeat_ms; }
+  Instant unresponsive_after_ms() const { return 3 * heartbeat_ms; }
   // How long a node must have sent nothing before an irreversible decision about it is made, even if its port refuses
   // connections. The margin gives a process time to restart, or a broken connection time to reconnect.
-  Instant give_up_after_ms() const { return down_after_ms + 400; }
+  Instant failed_after_ms() const { return down_after_ms + 400; }
 };
 
 // ---- inputs ----
@@ -46,11 +46,11 @@ struct ConnectionRefused {
   NodeId node;
 };
 // Another node's view, which it sends with every heartbeat: the nodes that it cannot reach, and the nodes that it has
-// not heard from recently (`silent`).
+// not heard from recently (`unresponsive`).
 struct ObserverReport {
   NodeId observer;
   std::vector<NodeId> unreachable;
-  std::vector<NodeId> silent = {};
+  std::vector<NodeId> unresponsive = {};
   // The nodes that the observer monitors; empty: all nodes. The report says nothing about any other node, such as one
   // that the observer knows to be removed.
   std::vector<NodeId> peers = {};
@@ -97,9 +97,9 @@ class FailureDetector {
   bool is_unreachable(NodeId node) const;
   std::vector<NodeId> peers() const;
   // The peers that are not unreachable yet, but have sent nothing recently, or nothing since this process started.
-  std::vector<NodeId> silent_peers() const;
+  std::vector<NodeId> unresponsive_peers() const;
   // Whether nothing has arrived from this peer after that time.
-  bool is_silent_since(NodeId node, Instant time) const;
+  bool is_unresponsive_since(NodeId node, Instant time) const;
   // Whether a majority of all members reports the node as unreachable (if `down` is true) or as reachable (if false).
   bool majority_reports(NodeId node, bool down) const;
   // Whether this node cannot reach a majority of all members, although other observers reach them.
@@ -114,7 +114,7 @@ class FailureDetector {
     Instant reported_at = 0;  // time of the peer's last ObserverReport, which the next three fields describe
     bool has_reported = false;
     std::vector<NodeId> reported_unreachable = {};
-    std::vector<NodeId> reported_silent = {};
+    std::vector<NodeId> reported_unresponsive = {};
     NodeLiveness last_proposal = {};  // the last proposal about this peer, kept to rate-limit repetitions
     Instant next_proposal_at = 0;
   };
@@ -130,7 +130,7 @@ class FailureDetector {
   void mark_unreachable(NodeId node, Peer& peer);
   void propose();
   bool has_recent_report(const Peer& peer) const;
-  bool is_silent(const Peer& peer) const;
+  bool is_unresponsive(const Peer& peer) const;
   std::size_t majority() const { return (peers_.size() + 1) / 2 + 1; }  // of all members, this node included
   std::vector<NodeId> own_report() const;
 

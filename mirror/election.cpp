@@ -33,7 +33,7 @@ Election::Outcome Election::step(const Candidacy& candidacy, Instant now, Electi
   ElectionDecision decision = decide_election(candidacy, answers_, began_at_, now);
   if (const auto* wait = std::get_if<ElectionWait>(&decision)) {
     deadline_ = wait->until;
-    ask(candidacy, wait->silent, now, effects);
+    ask(candidacy, wait->unresponsive, now, effects);
     (void)retain(queue, with_awaited(candidacy.catalog, queue, wait->awaited), now, effects);
     return Outcome::open;
   }

@@ -33,8 +33,8 @@ struct Tally {
   Instant began_at = 0;
   Instant now = 0;
   std::vector<Replica> replicas =
-      {};                           // the candidate's own replica, followed by those of the voters that have answered
-  std::vector<NodeId> silent = {};  // the voters that have not answered
+      {};  // the candidate's own replica, followed by those of the voters that have answered
+  std::vector<NodeId> unresponsive = {};  // the voters that have not answered
 };
 
 bool is_damaged(const VersionResponse& state) { return state.replica.trust == Trust::damaged; }
@@ -139,7 +139,7 @@ ElectionDecision decide_among_members(const Tally& tally) {
   const Candidacy& candidacy = tally.candidacy;
   const broker::Catalog& catalog = candidacy.catalog;
   const std::vector<Replica>& replicas = tally.replicas;
-  const std::vector<NodeId>& silent = tally.silent;
+  const std::vector<NodeId>& unresponsive = tally.unresponsive;
   const auto is_majority = [&](const auto& wanted) {
     return static_cast<std::size_t>(std::ranges::count_if(replicas, wanted)) >= broker::majority_of(candidacy.queue);
   };
@@ -152,17 +152,18 @@ ElectionDecision decide_among_members(const Tally& tally) {
   };
   if (has_everything(replicas.front())) return ElectionWin{};
 
-  // Rule 1, for another member. A healthy one is preferred: a sick one often has the highest stamp, because it was the
-  // last owner, and would have to give the queue away again.
+  // Rule 1, for another member. A healthy one is preferred: an unhealthy one often has the highest stamp, because it
+  // was the last owner, and would have to give the queue away again.
   const Replica* proven = nullptr;
   for (const Replica& replica : replicas)
     if (has_everything(replica) && (proven == nullptr || !is_healthy(catalog, proven->node))) proven = &replica;
   // With one more answer the candidate may still win itself. At 1.10, it is behind a member at 1.12, but a third member
   // at 1.10 or lower proves that batches 11 and 12 were never confirmed.
-  const bool may_get_vote = std::ranges::any_of(silent, [&](NodeId node) { return catalog.node_reachable(node); });
+  const bool may_get_vote =
+      std::ranges::any_of(unresponsive, [&](NodeId node) { return catalog.node_reachable(node); });
   if (proven != nullptr) {
     const Instant concedes_at = tally.began_at + kAwaitVote_ms;
-    if (may_get_vote && tally.now < concedes_at) return ElectionWait{concedes_at, silent};
+    if (may_get_vote && tally.now < concedes_at) return ElectionWait{concedes_at, unresponsive};
     return Concession{proven->node};
   }
 
@@ -170,21 +171,21 @@ ElectionDecision decide_among_members(const Tally& tally) {
   // Rule 1 does not apply, and rule 2 needs all answers. The candidate waits for the missing ones, and then lets a
   // majority of undamaged copies decide. The wait is short if none of that majority can have lost its last writes in a
   // crash.
-  if (!silent.empty()) {
+  if (!unresponsive.empty()) {
     const auto has_last_writes = [](const Replica& one) {
       return is_verified(one.state) || (!is_damaged(one.state) && one.state.has_stopped_in_order);
     };
     if (!is_majority([](const Replica& one) { return !is_damaged(one.state); })) {
       const bool needs_absent = !may_get_vote && std::ranges::any_of(replicas, is_damaged, &Replica::state);
-      return ElectionWait{kNever, silent, needs_absent ? silent : std::vector<NodeId>()};
+      return ElectionWait{kNever, unresponsive, needs_absent ? unresponsive : std::vector<NodeId>()};
     }
     const bool is_short = is_majority(has_last_writes);
     const Instant wait_ms =
         is_short ? std::min(kShortElectionWait_ms, candidacy.member_wait_ms) : candidacy.member_wait_ms;
-    if (const Instant until = end_of_wait(tally, silent, wait_ms); tally.now < until)
-      return ElectionWait{until, silent};
+    if (const Instant until = end_of_wait(tally, unresponsive, wait_ms); tally.now < until)
+      return ElectionWait{until, unresponsive};
     win.lacks_member = !is_short;
-    win.unmerged = silent;
+    win.unmerged = unresponsive;
   }
   if (const NodeId best = node_of_best_replica(candidacy.queue, replicas); best != candidacy.queue.owner)
     return Concession{best};
@@ -198,8 +199,8 @@ ElectionDecision decide_among_mirrors(const Tally& tally) {
   const Replica& own = replicas.front();
   if (is_verified(own.state)) return ElectionWin{};
   const bool has_damage = is_damaged(own.state);
-  if (const Instant until = end_of_wait(tally, tally.silent, kLongElectionWait_ms); tally.now < until)
-    return ElectionWait{until, tally.silent};
+  if (const Instant until = end_of_wait(tally, tally.unresponsive, kLongElectionWait_ms); tally.now < until)
+    return ElectionWait{until, tally.unresponsive};
 
   const broker::PositionSet positions = has_damage ? candidacy.messages.positions() : broker::PositionSet();
   const Position last = positions.empty() ? 0 : positions.ranges().back().last;
@@ -231,12 +232,12 @@ ElectionDecision decide_among_mirrors(const Tally& tally) {
   const std::vector<NodeId> absent = absent_nodes(candidacy.catalog, own.node);
   const std::vector<NodeId> awaited = lacks_replacement ? absent : std::vector<NodeId>();
   const Instant until = end_of_wait(tally, absent, lacks_replacement ? kLongElectionWait_ms : kShortElectionWait_ms);
-  if (tally.now < until) return ElectionWait{until, tally.silent, awaited};
+  if (tally.now < until) return ElectionWait{until, tally.unresponsive, awaited};
   // Damage may have taken messages that only an absent node still has. If the catalog cannot protect that copy yet, the
   // wait ends only with the return or the removal of the node.
   const bool may_need_absent = has_damage && (best == nullptr || !was_in_sync(*best));
   if (may_need_absent && !absent.empty() && candidacy.catalog.feature_level() < kRetainedReplicas.level)
-    return ElectionWait{kNever, tally.silent, awaited};
+    return ElectionWait{kNever, tally.unresponsive, awaited};
 
   ElectionWin win;
   candidacy.catalog.for_each_node([&](const broker::NodeDefinition& node) {
@@ -274,18 +275,18 @@ const Replica* find_best_intact(const std::vector<Replica>& replicas) {
 // all that have answered.
 ElectionDecision plan_merge(const Tally& tally, ElectionWin win) {
   const broker::QueueDefinition& queue = tally.candidacy.queue;
-  std::vector<NodeId> silent;
+  std::vector<NodeId> unresponsive;
   for (const NodeId node : mergeable_nodes(tally.candidacy.catalog, queue)) {
     const auto answer = tally.answers.find(node);
     const broker::UnmergedReplica* replica = queue.retained->find_unmerged(node);
     if (answer == tally.answers.end())
-      silent.push_back(node);
+      unresponsive.push_back(node);
     else if (std::optional<MergeSource> source =
                  replica ? merge_source_of(*replica, answer->second.replica) : std::nullopt)
       win.merged.push_back(*std::move(source));
   }
-  if (const Instant until = tally.began_at + kShortElectionWait_ms; !silent.empty() && tally.now < until)
-    return ElectionWait{until, silent};
+  if (const Instant until = tally.began_at + kShortElectionWait_ms; !unresponsive.empty() && tally.now < until)
+    return ElectionWait{until, unresponsive};
   if (!is_damaged(tally.candidacy.own)) return win;
 
   const std::vector<Replica> replicas = other_replicas(tally);
@@ -322,7 +323,7 @@ ElectionDecision decide_election(const Candidacy& candidacy, const VersionAnswer
     if (const auto answer = answers.find(node); answer != answers.end())
       tally.replicas.push_back({node, answer->second});
     else
-      tally.silent.push_back(node);
+      tally.unresponsive.push_back(node);
   }
   // No owner has served in this epoch or a later one yet. So such a stamp comes from a discarded generation, and says
   // nothing about the messages of this one.

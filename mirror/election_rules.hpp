@@ -81,8 +81,8 @@ using VersionAnswers = std::map<NodeId, VersionResponse>;
 
 // The election is still open.
 struct ElectionWait {
-  Instant until = kNever;           // when the decision changes without another answer; kNever: it does not
-  std::vector<NodeId> silent = {};  // the nodes whose answers are missing
+  Instant until = kNever;                 // when the decision changes without another answer; kNever: it does not
+  std::vector<NodeId> unresponsive = {};  // the nodes whose answers are missing
   std::vector<NodeId> awaited =
       {};  // nodes that may hold the only intact copy of a message; the catalog must list them
 };

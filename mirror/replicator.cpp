@@ -373,7 +373,7 @@ void Replicator::release_acked(ReplicatorEffects& effects) {
   const std::uint64_t received = pending_events_.empty() ? 0 : received_batch();
   while (!pending_events_.empty() && pending_events_.front().index <= received)
     effects.events.push_back(pending_events_.pop_front().event);
-  if (!effects.stalled.empty() || has_given_up_) release_stalled(effects);
+  if (!effects.stalled.empty() || has_wait_expired_) release_stalled(effects);
 }
 
 // Confirms wait for a node that is stalled, and the controller has not removed its mirror; it may have no majority. Or
@@ -384,7 +384,7 @@ void Replicator::release_stalled(ReplicatorEffects& effects) {
   const auto blocks = [&](const MirrorProgress& one) { return broker::blocks_confirms(one) && !responds(one); };
   const bool waits_for_stalled =
       quorum_.has_members() ? !quorum_.is_majority(mirrors_, responds) : std::ranges::any_of(mirrors_, blocks);
-  if (!waits_for_stalled && !has_given_up_) return;
+  if (!waits_for_stalled && !has_wait_expired_) return;
   release_overdue(kNever, effects);
   while (!pending_confirms_.empty()) effects.events.push_back(to_rejection(pending_confirms_.pop()));
 }

@@ -97,7 +97,7 @@ class Replicator {
   void update_online(const broker::Catalog& catalog, broker::Majority majority);
   // Set when the queue has waited too long for its majority or its election. While it is set, publishes are nacked at
   // once instead of waiting for mirrors, and events that need no majority are released.
-  void set_given_up(bool on) { has_given_up_ = on; }
+  void set_wait_expired(bool on) { has_wait_expired_ = on; }
   // Whether a mirror has caught up in this epoch. A new mirror may then be its successor, and needs no request by an
   // operator to catch up.
   bool has_had_complete_mirror() const { return !ever_caught_up_.empty() || expects_successor_; }
@@ -235,7 +235,7 @@ class Replicator {
   std::uint64_t mirrors_version_ = 0;  // the version of the last mirror list; proposals name it
   Quorum quorum_;
   bool has_lost_majority_ = false;       // always false for a classic queue
-  bool has_given_up_ = false;            // see set_given_up()
+  bool has_wait_expired_ = false;        // see set_wait_expired()
   bool is_candidate_ = false;            // the election is not won yet; all mirrors are disconnected
   std::uint64_t version_write_ = 0;      // the WAL write with the owner's new stamp; see on_elected()
   bool may_catch_up_ = true;             // see is_catch_up_wanted()

@@ -205,7 +205,7 @@ void Shard::on(Tick&) {
     for (const OrderBarriers::Probe& probe : order_barriers_.expire(now_.instant_ms)) send_probe(probe);
     release_barriers();
   }
-  for (const NodeId owner : order_barriers_.take_expired_owners(now_.instant_ms)) give_up_forwarded(owner);
+  for (const NodeId owner : order_barriers_.take_expired_owners(now_.instant_ms)) fail_forwarded(owner);
   if (resender_.reject_expired(now_.instant_ms)) flow_.check_paused_publishers();
   flow_.report_waits();
   sessions_.check_paused_clients();

@@ -149,7 +149,7 @@ class Shard final : private CatalogFollower {
     return {broker::session_id(service), settings_.identity.self, settings_.shard};
   }
   // Stops waiting for confirms of the publishes that former queue owners have forwarded to the node `owner`.
-  void give_up_forwarded(NodeId owner);
+  void fail_forwarded(NodeId owner);
   void store_history();
   void replay_divergent(bool may_publish);
   void repair_chunks();
@@ -174,7 +174,7 @@ class Shard final : private CatalogFollower {
   void execute(const DropPeer& action);
   void execute(const ResolvePeer& action);
   void execute(const EndWaits& action);
-  void execute(const RestartPeer& action) { give_up_forwarded(action.node); }
+  void execute(const RestartPeer& action) { fail_forwarded(action.node); }
   void execute(const ChangeOwners& action);
   void execute(const CompareGenerations& action);
   void execute(const ReviewMissingQueue& action);

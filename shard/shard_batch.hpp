@@ -22,10 +22,10 @@
 namespace warren::shard {
 
 // The nodes whose disks have failed or stalled. The lists may include this node.
-struct SickDisks {
+struct UnhealthyDisks {
   std::vector<NodeId> failed;   // nodes with the disk failure alarm
   std::vector<NodeId> stalled;  // nodes whose disk has not responded for some seconds, but may only be busy
-  friend bool operator==(const SickDisks&, const SickDisks&) = default;
+  friend bool operator==(const UnhealthyDisks&, const UnhealthyDisks&) = default;
 };
 
 // The items within each list keep their order. The receiver applies the catalog commands first, because the other items
@@ -57,7 +57,7 @@ struct ShardBatch {
   // What the node may do. Set only if it has changed, and only within a node.
   std::optional<broker::ClusterState> cluster_state = {};
   // The nodes with failed or stalled disks. Set only if they have changed, and only within a node.
-  std::optional<SickDisks> sick_disks = {};
+  std::optional<UnhealthyDisks> unhealthy_disks = {};
   // Client counts for enforcing connection and channel limits. An ordinary shard sends its own counts; the controller
   // shard sends the total of all clients except the receiver's. Only within a node.
   std::optional<broker::session::ClientTotals> connections = {};
@@ -76,7 +76,7 @@ struct ShardBatch {
     return catalog_image == nullptr && catalog_commands.empty() && replication.empty() && queue_commands.empty() &&
            session_events.empty() && history.empty() && session_messages.empty() && proposals.empty() &&
            credit_bytes == 0 && !catalog_applied && !peer_alarms && !unreachable && !peer_states && !cluster_state &&
-           !sick_disks && !connections && !queue_sizes && replayed_keys.empty() && used_generation == 0;
+           !unhealthy_disks && !connections && !queue_sizes && replayed_keys.empty() && used_generation == 0;
   }
 };
 

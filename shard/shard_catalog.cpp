@@ -44,7 +44,7 @@ void Shard::set_cluster_state(const broker::ClusterState& cluster_state) {
 void Shard::follow(const CatalogActions& actions) {
   for (const CatalogAction& action : actions) std::visit([this](const auto& any) { execute(any); }, action);
   if (!actions.empty()) forwarder_.ending().release(pending_.queue_commands);
-  if (!actions.empty() && flow_.has_sick_disks()) flow_.unblock_for_disks();
+  if (!actions.empty() && flow_.has_unhealthy_disks()) flow_.unblock_for_disks();
 }
 
 void Shard::execute(const StartQueues&) {
@@ -100,7 +100,7 @@ void Shard::execute(const EndWaits&) {
   flow_.check_paused_publishers();
 }
 
-void Shard::give_up_forwarded(NodeId owner) {
+void Shard::fail_forwarded(NodeId owner) {
   sessions_.notify(broker::ForwardedPublishesLost{owner});
   queues_.dead_letters().on_forwarded_lost(owner);
 }

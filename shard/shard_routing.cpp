@@ -86,7 +86,7 @@ void Shard::deliver_queue_commands() {
     delivery_.run(pending_.queue_commands, deliver);
     if (delivery_.interrupted()) delivery_.refill(settings_.step_units);  // neither list delays the other
     delivery_.run(pending_.outgoing_commands, [this, is_alone = catalog().node_count() <= 1](auto commands) {
-      if (flow_.has_sick_disks()) flow_.block_for_disks(commands);
+      if (flow_.has_unhealthy_disks()) flow_.block_for_disks(commands);
       if (!order_barriers_.idle()) return deliver_behind_barriers(commands);
       if (is_alone && resender_.idle()) return deliver_or_forward(commands);
       deliver_outgoing(commands);

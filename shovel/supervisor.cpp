@@ -319,13 +319,13 @@ bool Supervisor::must_clean_up(const Plan& former) const {
 
 void Supervisor::repeat_cleanup(Cleanup cleanup) {
   const Instant pause_ms = kFirstCleanupPause_ms << cleanup.attempts;
-  const bool gives_up = ++cleanup.attempts == kCleanupAttemptsMax;
-  environment_.effects.emplace_back(
-      LogLine(fmt::format("{}: cannot delete its former queue '{}' at {}; {}", subject_of(cleanup.plan.key),
-                          cleanup.plan.own_queue, cleanup.plan.settings()->sources.front().shown,
-                          gives_up ? "delete it manually" : fmt::format("trying again in {} s", pause_ms / 1000)),
-              LogLevel::warning, LogCategory::federation));
-  if (!gives_up) cleanups_.emplace(environment_.now.instant_ms + pause_ms, std::move(cleanup));
+  const bool is_last_attempt = ++cleanup.attempts == kCleanupAttemptsMax;
+  environment_.effects.emplace_back(LogLine(
+      fmt::format("{}: cannot delete its former queue '{}' at {}; {}", subject_of(cleanup.plan.key),
+                  cleanup.plan.own_queue, cleanup.plan.settings()->sources.front().shown,
+                  is_last_attempt ? "delete it manually" : fmt::format("trying again in {} s", pause_ms / 1000)),
+      LogLevel::warning, LogCategory::federation));
+  if (!is_last_attempt) cleanups_.emplace(environment_.now.instant_ms + pause_ms, std::move(cleanup));
 }
 
 // ---- links ----

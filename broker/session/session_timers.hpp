@@ -84,7 +84,7 @@ class SessionTimers {
  private:
   static constexpr Instant kSecond_ms = 1000;
   static constexpr Instant kUnackedCheck_ms = 60 * kSecond_ms;
-  static constexpr int kSilentChecksMax = 2;
+  static constexpr int kIdleChecksMax = 2;
 
   Instant heartbeat_ms_ = 0;
   Instant deadline_ms_;
@@ -95,7 +95,7 @@ class SessionTimers {
   Instant check_unacked_ms_ = kNever;
   Instant unread_output_ms_ = kNever;
   bool received_since_check_ = false;
-  int silent_checks_ = 0;
+  int idle_checks_ = 0;
 };
 
 inline SessionTimers::Expired SessionTimers::check(Instant now, bool paused) {
@@ -109,9 +109,9 @@ inline SessionTimers::Expired SessionTimers::check(Instant now, bool paused) {
   }
   if (check_heartbeat_ms_ > now) return Expired::none;
   check_heartbeat_ms_ = now + heartbeat_ms_;
-  silent_checks_ = received_since_check_ || paused ? 0 : silent_checks_ + 1;
+  idle_checks_ = received_since_check_ || paused ? 0 : idle_checks_ + 1;
   received_since_check_ = false;
-  return silent_checks_ < kSilentChecksMax ? Expired::none : Expired::missed_heartbeats;
+  return idle_checks_ < kIdleChecksMax ? Expired::none : Expired::missed_heartbeats;
 }
 
 }  // namespace warren::broker::session

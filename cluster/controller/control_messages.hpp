@@ -64,15 +64,15 @@ struct Heartbeat {
   static constexpr ControlTag kTag = ControlTag::heartbeat;
   std::vector<NodeId> unreachable;
   NodeStatus status = {};
-  std::vector<NodeId> silent = {};  // see FailureDetector::silent_peers
-  std::vector<NodeId> peers = {};   // the nodes that the sender monitors; empty: the same nodes as the receiver
+  std::vector<NodeId> unresponsive = {};  // see FailureDetector::unresponsive_peers
+  std::vector<NodeId> peers = {};         // the nodes that the sender monitors; empty: the same nodes as the receiver
   FreshnessReport freshness = {};
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
     visit.numbers(1, self.unreachable, limits::kMembersMax);
     visit.record(2, self.status);
-    visit.numbers(3, self.silent, limits::kMembersMax);
+    visit.numbers(3, self.unresponsive, limits::kMembersMax);
     visit.numbers(4, self.peers, limits::kMembersMax);
     visit.record(5, self.freshness);
   }

@@ -16,8 +16,8 @@ Instant Controller::deadline() const {
   // A process whose last peer was removed while it started may still have to announce itself.
   const broker::NodeDefinition* self = parts_.catalog.node(parts_.identity.self);
   const bool may_announce = self != nullptr && self->incarnation != parts_.identity.incarnation && serves();
-  const bool is_sick = self != nullptr && self->running && self->health != broker::NodeHealth::healthy;
-  if (is_quiet && !may_announce && !is_sick && !parts_.catalog.rebalance().is_running()) return kNever;
+  const bool is_unhealthy = self != nullptr && self->running && self->health != broker::NodeHealth::healthy;
+  if (is_quiet && !may_announce && !is_unhealthy && !parts_.catalog.rebalance().is_running()) return kNever;
   return std::min(
       {parts_.raft_driver.deadline(), has_peers ? parts_.liveness.deadline() : kNever, dispatcher_.next_update_at()});
 }

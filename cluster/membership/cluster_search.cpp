@@ -31,7 +31,7 @@ ClusterSearch::ClusterSearch(const ClusterSearchSettings& settings, Instant now)
 
 void ClusterSearch::force_bootstrap() {
   if (needed_data_.empty()) return formation_.force_bootstrap();
-  gives_up_data_ = true;
+  discards_data_ = true;
 }
 
 std::string ClusterSearch::waits_for(Instant now) const {
@@ -53,7 +53,7 @@ void ClusterSearch::step(Instant now, ClusterSearchEffects& effects) {
       is_joining_ = true;
       if (decision.lost_incarnation == 0) return ask_to_join(decision.seed, effects);
       return call(decision.seed, CallKind::rejoin,
-                  encode(RejoinRequest{settings_.name, decision.lost_incarnation, gives_up_data_}), effects);
+                  encode(RejoinRequest{settings_.name, decision.lost_incarnation, discards_data_}), effects);
     case Action::wait: break;
   }
   for (const std::string& seed : decision.seeds_to_query)

@@ -79,7 +79,7 @@ class ClusterSearch {
   bool is_joining_ = false;
   Instant rejected_since_ = kNever;  // when a cluster first rejected this node's request to join
   std::string needed_data_;     // why the cluster refuses this node without its former data; empty: it has not refused
-  bool gives_up_data_ = false;  // an operator has decided that this node joins without its former data
+  bool discards_data_ = false;  // an operator has decided that this node joins without its former data
   std::string logged_status_;
   Instant log_at_;
 };

@@ -32,7 +32,7 @@ struct StoredIdentity {
 
   // Whether the node has abandoned the cluster that it founded provisionally. Its data is erased first, and then the
   // identity too.
-  bool is_given_up() const { return erase_data && identity.is_provisional; }
+  bool is_join_abandoned() const { return erase_data && identity.is_provisional; }
 };
 
 // Builds the request that asks another node whether its cluster lists this node as a member.

@@ -21,8 +21,8 @@ NetsplitSurvey survey_of(const std::vector<broker::NodeDefinition>& peers, const
 // A pause closes all connections, so a short cut must not cause one. It comes before the wait limit, and before the
 // forced recovery that it has to prevent.
 bool delays_pause(NodeId node, const ClusterView& view, Instant now) {
-  const Instant silence_ms = view.outages.wait_limit_ms() - 2 * view.detector.settings().give_up_after_ms();
-  return view.awaits(node) && !view.detector.is_silent_since(node, now - silence_ms);
+  const Instant silence_ms = view.outages.wait_limit_ms() - 2 * view.detector.settings().failed_after_ms();
+  return view.awaits(node) && !view.detector.is_unresponsive_since(node, now - silence_ms);
 }
 
 // The failure detector needs a majority of all nodes. After voters have resigned and stopped, so few nodes may run that

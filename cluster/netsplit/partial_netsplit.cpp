@@ -10,8 +10,8 @@ Instant partial_for_ms(const DetectorSettings& settings) {
   constexpr Instant kConnectWithin_ms = 600;
   // A third node reports an ended node as reachable until it is silent there, and the next heartbeat says so.
   // If the third node ends before that heartbeat, its last report counts until it is silent here.
-  const Instant silent_ms = settings.silent_after_ms();
-  return silent_ms + settings.heartbeat_ms + std::max(kConnectWithin_ms, silent_ms);
+  const Instant unresponsive_ms = settings.unresponsive_after_ms();
+  return unresponsive_ms + settings.heartbeat_ms + std::max(kConnectWithin_ms, unresponsive_ms);
 }
 
 std::vector<PartialNetsplit> find_partial_netsplits(NodeId self, const std::vector<MemberView>& members,

@@ -29,15 +29,15 @@ bool other_voters_ended(const ClusterView& view) {
 //
 // A voter that is only silent is probably paused, and gets nine tenths of the wait limit. The rest of it lets mirrored
 // queues fail over before their clients are refused.
-bool are_other_voters_given_up(const ClusterView& view, Instant isolated_since, Instant now) {
+bool have_other_voters_failed(const ClusterView& view, Instant isolated_since, Instant now) {
   const DetectorSettings& settings = view.detector.settings();
-  if (now < isolated_since + settings.give_up_after_ms() - settings.down_after_ms) return false;
+  if (now < isolated_since + settings.failed_after_ms() - settings.down_after_ms) return false;
   return std::ranges::all_of(view.raft.configuration.members(), [&](const raft::Member& member) {
     if (member.id == view.identity.self || !member.voter) return true;
-    const Instant least_ms = settings.give_up_after_ms();
+    const Instant least_ms = settings.failed_after_ms();
     const Instant limit_ms = view.outages.wait_limit_ms();
     const Instant silence_ms = view.awaits(member.id) ? limit_ms - std::max(least_ms, limit_ms / 10) : 0;
-    return view.detector.is_silent_since(member.id, now - std::max(least_ms, silence_ms));
+    return view.detector.is_unresponsive_since(member.id, now - std::max(least_ms, silence_ms));
   });
 }
 
@@ -97,7 +97,7 @@ bool is_partner_gone(const ClusterView& view, Instant isolated_since, Instant no
   if (view.raft.leader || now < isolated_since + kElectionWithin_ms) return false;
   const Instant limit_ms = view.outages.wait_limit_ms();
   const bool is_overdue =
-      now >= isolated_since + limit_ms && view.detector.is_silent_since(view.partner(), now - limit_ms);
+      now >= isolated_since + limit_ms && view.detector.is_unresponsive_since(view.partner(), now - limit_ms);
   return view.outages.is_stopped(view.partner()) || is_overdue;
 }
 
@@ -198,7 +198,7 @@ bool RecoveryTriggers::has_lost_partner(const ClusterView& view, Instant now) {
     return false;
   }
   isolated_since_ = std::min(isolated_since_, now);
-  if (is_one_of_two_voters(view) && (are_other_voters_given_up(view, isolated_since_, now) || other_voters_ended(view)))
+  if (is_one_of_two_voters(view) && (have_other_voters_failed(view, isolated_since_, now) || other_voters_ended(view)))
     return !has_unapplied_removal(view.identity.self, view);
   return is_only_disc_node_of_two(view) && is_partner_gone(view, isolated_since_, now);
 }

@@ -87,7 +87,7 @@ bool set_text(json_t* object, std::string_view name, std::string_view text) {
 }
 
 // By default libjose prints its errors.
-std::unique_ptr<jose_cfg_t, decltype(&jose_cfg_decref)> silent_library() {
+std::unique_ptr<jose_cfg_t, decltype(&jose_cfg_decref)> library_without_logging() {
   jose_cfg_t* library = jose().jose_cfg();
   WARREN_CHECK(library != nullptr, "libjose allocates its settings");
   jose().jose_cfg_set_err_func(
@@ -150,7 +150,7 @@ Result<SigningKey, std::string> SigningKey::from_pem(std::string_view text) {
   const auto key = text.empty() ? public_key_in(" ") : public_key_in(text);
   if (key == nullptr) return std::string("it is not a PEM public key, a PEM certificate or a JWK");
   const std::shared_ptr<json_t> jwk =
-      owned_json(jose().jose_openssl_jwk_from_EVP_PKEY(silent_library().get(), key.get()));
+      owned_json(jose().jose_openssl_jwk_from_EVP_PKEY(library_without_logging().get(), key.get()));
   const char* type = jose().json_string_value(jose().json_object_get(jwk.get(), "kty"));
   if (type == nullptr || key_type_named(type) == nullptr) return std::string("it is neither an RSA nor an ECDSA key");
   return SigningKey(jwk, type, {});
@@ -164,11 +164,11 @@ Result<Done, std::string> SigningKey::verify(const SignedToken& token) const {
   // libjose reads the header itself. With this member, it accepts only the algorithm that was checked here.
   const std::shared_ptr<json_t> key = owned_json(jose().json_copy(jwk_.get()));
   const std::shared_ptr<json_t> signed_text = owned_json(jose().json_object());
-  const bool is_valid = set_text(key.get(), "alg", token.algorithm) && !token.signature.empty() &&
-                        set_text(signed_text.get(), "protected", token.header) &&
-                        set_text(signed_text.get(), "payload", token.claims) &&
-                        set_text(signed_text.get(), "signature", token.signature) &&
-                        jose().jose_jws_ver(silent_library().get(), signed_text.get(), nullptr, key.get(), false);
+  const bool is_valid =
+      set_text(key.get(), "alg", token.algorithm) && !token.signature.empty() &&
+      set_text(signed_text.get(), "protected", token.header) && set_text(signed_text.get(), "payload", token.claims) &&
+      set_text(signed_text.get(), "signature", token.signature) &&
+      jose().jose_jws_ver(library_without_logging().get(), signed_text.get(), nullptr, key.get(), false);
   ERR_clear_error();
   if (!is_valid) return fmt::format("the signature does not match key '{:.100}'", token.key_id);
   return Done{};

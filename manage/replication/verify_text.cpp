@@ -127,8 +127,9 @@ AdminResult describe_verification(const VerifyResult& compared, const QueueDefin
     return AdminError{fmt::format("{} is damaged on disk; run 'warrenctl doctor' for advice{}", phrase, lines),
                       kUnavailable, "unreadable", details(all)};
   std::string message = fmt::format("{} {}{}", phrase, summary(all, compared), remarks(all, compared));
-  const auto is_silent = [](const MirrorLine& one) { return is(one, VerifyState::no_response); };
-  if (std::ranges::any_of(all, is_silent)) return AdminError{std::move(message), kTemporary, "no_answer", details(all)};
+  const auto is_unresponsive = [](const MirrorLine& one) { return is(one, VerifyState::no_response); };
+  if (std::ranges::any_of(all, is_unresponsive))
+    return AdminError{std::move(message), kTemporary, "no_answer", details(all)};
   JsonMap state;
   state["queue"] = queue.name;
   state["vhost"] = vhost_name(catalog, queue.vhost);

@@ -51,12 +51,12 @@ std::vector<Command> Expiry::check(const RegistryStore& store, const Settings& s
 void Expiry::check_beats(const RegistryStore& store, const View& view, std::vector<Command>& commands) {
   const auto& beating = store.services().of_addresses(Lifetime::beats);
   for (const auto& [id, registration] : beating) {
-    const Instant silent_ms = view.now.instant_ms - last_beat_.try_emplace(id, view.now.instant_ms).first->second;
+    const Instant unresponsive_ms = view.now.instant_ms - last_beat_.try_emplace(id, view.now.instant_ms).first->second;
     const Instance& instance = registration->instances.front();
     const BeatTimes times = beat_times(instance.metadata).value_or(BeatTimes());
-    if (silent_ms > times.removal_ms + BeatReports::kReportEach_ms)
+    if (unresponsive_ms > times.removal_ms + BeatReports::kReportEach_ms)
       commands.emplace_back(SetHealth{id, Health::expired});
-    else if (silent_ms > times.unhealthy_ms + BeatReports::kReportEach_ms && !instance.is_unhealthy)
+    else if (unresponsive_ms > times.unhealthy_ms + BeatReports::kReportEach_ms && !instance.is_unhealthy)
       commands.emplace_back(SetHealth{id, Health::unhealthy});
   }
   if (last_beat_.size() > beating.size())

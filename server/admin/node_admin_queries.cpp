@@ -55,11 +55,11 @@ void NodeAdmin::run(const manage::ShardQuery& query, ClusterRowsHandler found) {
                                 query.kind == manage::QueryKind::backups;
   catalog().for_each_node([&](const broker::NodeDefinition& node) {
     // A node that is down, but whose process may still run, may also have clients.
-    const bool is_silent = view().controller().detector().is_unreachable(node.id);
-    const bool may_run = node.may_return && is_silent && !catalog().peer(node.id).seems_gone;
+    const bool is_unresponsive = view().controller().detector().is_unreachable(node.id);
+    const bool may_run = node.may_return && is_unresponsive && !catalog().peer(node.id).seems_gone;
     const bool has_rows = node.running || may_run || asks_all_members;
     if (node.id == identity_.self || !has_rows || (!query.only.empty() && !owners.contains(node.id))) return;
-    if (is_silent)
+    if (is_unresponsive)
       gathering.unanswered.push_back(node.name);
     else
       others.push_back(&node);

@@ -129,7 +129,7 @@ NodeDisk::NodeDisk(const Settings& settings) : settings_(settings) {
       manage::remove_boot_request(folder);
       finish_restore();
     }
-    if (stored->is_given_up()) {
+    if (stored->is_join_abandoned()) {
       erase_identity(folder);
     } else if (stored->erase_data || !stored->error.empty()) {
       if (const Result<Done, std::string> written = write_identity(folder, {stored->identity}); !written)

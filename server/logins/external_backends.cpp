@@ -102,7 +102,7 @@ void ExternalBackends::route(access::BackendRequest request, logins::Asker asker
     ++lane.status.cache_hits;
     return;
   }
-  lane.queue.add(key, std::move(request), std::move(asker), lane.is_silent, now);
+  lane.queue.add(key, std::move(request), std::move(asker), lane.is_unresponsive, now);
   advance(lane);
 }
 
@@ -134,8 +134,8 @@ void ExternalBackends::on_job_done(Lane& lane, logins::BackendQueue::Job& job, B
   const Instant now = read_instant();
   count(lane, reply, now - started);
   // Any client can cause a prompt error, which therefore must not let the next login skip this backend.
-  constexpr Instant kSilentAfter_ms = 500;
-  lane.is_silent = reply.status == BackendReply::Status::failed && now - job.asked_at >= kSilentAfter_ms;
+  constexpr Instant kUnresponsiveAfter_ms = 500;
+  lane.is_unresponsive = reply.status == BackendReply::Status::failed && now - job.asked_at >= kUnresponsiveAfter_ms;
   // The driver for tokens reports its downloads instead, because a token with a known key says nothing of the provider.
   if (job.request.to.backend != Backend::oauth2) update_health(lane, job.request, reply, now);
   const access::BackendReplyPtr shared = std::make_shared<BackendReply>(std::move(reply));

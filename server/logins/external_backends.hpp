@@ -48,7 +48,7 @@ class ExternalBackends {
     // The request of status.last_error: what it has asked about, or none for a login, and when it has failed.
     std::optional<access::Resource> failed_resource;
     Instant failed_at = 0;
-    bool is_silent = false;  // its last request has failed after a long wait
+    bool is_unresponsive = false;  // its last request has failed after a long wait
   };
 
   void add_lane(access::Backend backend, std::unique_ptr<BackendDriver> driver);

@@ -105,7 +105,7 @@ void PeerConnection::on_stream_state(std::string_view payload) {
   if (handler_.check_process)
     if (const std::optional<cluster::PeerError> why = handler_.check_process(remote)) return refuse(*why);
   is_established_ = true;
-  was_silent_ = false;
+  was_unresponsive_ = false;
   start_timer(silence_interval_, &PeerConnection::check_silence);
   backoff_ = kBackoffMin;
   last_error_.clear();
@@ -117,8 +117,8 @@ void PeerConnection::on_stream_state(std::string_view payload) {
 // One silent interval is not enough: this process may have been frozen, and the input may be waiting in its socket.
 void PeerConnection::check_silence() {
   if (!is_established_) return;
-  const bool is_silent = !socket_->take_has_received() && (!handler_.expects_input || handler_.expects_input());
-  if (!std::exchange(was_silent_, is_silent) || !is_silent)
+  const bool is_unresponsive = !socket_->take_has_received() && (!handler_.expects_input || handler_.expects_input());
+  if (!std::exchange(was_unresponsive_, is_unresponsive) || !is_unresponsive)
     return start_timer(silence_interval_, &PeerConnection::check_silence);
   // A long batch on a slow network gets no acknowledgement for a while either. The next attempt has more time for it.
   if (lane_) silence_interval_ *= 2;

@@ -86,7 +86,7 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   boost::asio::steady_timer timer_;  // until the next attempt, for the peer's stream state, or for check_silence()
   std::chrono::milliseconds backoff_;
   std::chrono::milliseconds silence_interval_;
-  bool was_silent_ = false;  // at the last check of this connection
+  bool was_unresponsive_ = false;  // at the last check of this connection
   Refusal refusal_;
   std::string last_error_;  // that was logged; empty after a success
 };

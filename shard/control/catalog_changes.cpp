@@ -153,7 +153,7 @@ void ControlPlane::apply(const cluster::CommittedSnapshot& item) {
 void ControlPlane::start_generation() {
   cluster::Controller& controller = host_.controller();
   const cluster::NodeIdentity& identity = shard_.settings.identity;
-  const bool gives_up_members = controller.is_recovery_by_operator() && !are_majorities_present(controller.view());
+  const bool drops_members = controller.is_recovery_by_operator() && !are_majorities_present(controller.view());
   // The other node of a pair cannot have committed anything without this one.
   const ControllerHost::CommittedCounters shared =
       controller.view().partner() ? ControllerHost::CommittedCounters{catalog().revision(), catalog().counters().queue}
@@ -163,7 +163,7 @@ void ControlPlane::start_generation() {
                                        .id = Rng(shard_.rng.next() ^ identity.incarnation).next(),
                                        .unreported_epoch = controller.unreported_epochs(),
                                        .excluded_nodes = controller.excluded_nodes(),
-                                       .is_by_operator = gives_up_members,
+                                       .is_by_operator = drops_members,
                                        .makes_disc_node = controller.is_recovery_by_operator(),
                                        .is_from_backup = identity.is_restored && !controller.view().has_registered(),
                                        .doubtful_revisions = catalog().revision().value - shared.revision.value,

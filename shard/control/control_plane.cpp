@@ -141,7 +141,7 @@ void ControlPlane::share_cluster_state() {
 }
 
 void ControlPlane::watch_disks() {
-  SickDisks disks{host_.controller().failed_disks(), {}};
+  UnhealthyDisks disks{host_.controller().failed_disks(), {}};
   catalog().for_each_node([&](const broker::NodeDefinition& node) {
     const cluster::NodeStatus* status = host_.controller().status_of(node.id);
     const Instant wait_ms = status == nullptr ? 0 : status->disk.wait_ms;
@@ -149,8 +149,8 @@ void ControlPlane::watch_disks() {
     const bool is_suspect = wait_ms >= kDiskProbeAfter_ms && node.health != broker::NodeHealth::failed_disk;
     if (is_suspect && catalog().node_count() > 1) probe_disk();
   });
-  if (!shard_.sender.announce_sick_disks(disks)) return;
-  shard_.flow.set_sick_disks(disks);
+  if (!shard_.sender.announce_unhealthy_disks(disks)) return;
+  shard_.flow.set_unhealthy_disks(disks);
   shard_.flow.update_alarms();
 }
 

@@ -75,9 +75,9 @@ void ControlProxy::apply_catalog_changes(ShardBatch& batch) {
 void ControlProxy::apply_node_states(const ShardBatch& batch) {
   FlowControl& flow = shard_.flow;
   if (batch.peer_alarms && flow.alarms().set_peers(*batch.peer_alarms)) flow.update_alarms();
-  if (batch.sick_disks) {
-    flow.set_sick_disks(*batch.sick_disks);
-    flow.alarms().causes.node_disk = contains(batch.sick_disks->failed, shard_.settings.identity.self);
+  if (batch.unhealthy_disks) {
+    flow.set_unhealthy_disks(*batch.unhealthy_disks);
+    flow.alarms().causes.node_disk = contains(batch.unhealthy_disks->failed, shard_.settings.identity.self);
     flow.update_alarms();
   }
   if (batch.unreachable) shard_.sender.windows().set_unreachable(*batch.unreachable);

@@ -105,9 +105,9 @@ void FlowControl::report_waits() {
   });
 }
 
-// ---- sick disks ----
+// ---- unhealthy disks ----
 
-void FlowControl::set_sick_disks(const SickDisks& disks) {
+void FlowControl::set_unhealthy_disks(const UnhealthyDisks& disks) {
   failed_elsewhere_ = disks.failed;
   std::erase_if(stalled_disks_, [&](const auto& entry) { return !contains(disks.stalled, entry.first); });
   for (const NodeId node : disks.stalled) stalled_disks_.try_emplace(node, 0);
@@ -166,8 +166,8 @@ bool FlowControl::is_congested() const {
   const bool is_disk_busy =
       parts_.wal_tracker.is_full() ||
       (parts_.store_scheduler.is_busy() && parts_.queues.paging().is_overfull(parts_.wal_tracker.oversized_bytes()));
-  // A sick disk stays busy, and blocks only the publishers that need it. Nodes of version 0.4 block theirs only for the
-  // alarm, so a stalled disk needs a last limit.
+  // An unhealthy disk stays busy, and blocks only the publishers that need it. Nodes of version 0.4 block theirs only
+  // for the alarm, so a stalled disk needs a last limit.
   const WalTracker& wal = parts_.wal_tracker;
   const bool blocks_selectively =
       has_own_disk_failed() ||

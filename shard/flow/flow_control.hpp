@@ -65,8 +65,8 @@ class FlowControl {
   void report_waits();
 
   // Sets the failed and stalled disks, as reported by the controller. update_alarms() must follow.
-  void set_sick_disks(const SickDisks& disks);
-  bool has_sick_disks() const { return !failed_disks_.empty() || !stalled_disks_.empty(); }
+  void set_unhealthy_disks(const UnhealthyDisks& disks);
+  bool has_unhealthy_disks() const { return !failed_disks_.empty() || !stalled_disks_.empty(); }
   // Blocks this shard's publishers whose messages in `commands` must wait for a failed or stalled disk.
   void block_for_disks(std::span<const broker::AddressedCommand> commands);
   // Unblocks the publishers that no longer wait for a failed or stalled disk. Call when queues have new owners or were
@@ -99,7 +99,7 @@ class FlowControl {
 
   Parts parts_;
   Alarms alarms_;
-  std::vector<NodeId> failed_elsewhere_;  // nodes with a failed disk, as reported to set_sick_disks()
+  std::vector<NodeId> failed_elsewhere_;  // nodes with a failed disk, as reported to set_unhealthy_disks()
   std::vector<NodeId> failed_disks_;      // other nodes with a failed disk, and this node during its own disk alarm
   std::map<NodeId, std::size_t> stalled_disks_;     // bytes published to each node since its disk stalled
   std::map<SessionId, std::set<QueueId>> blocked_;  // publishers, and the queues for which they wait

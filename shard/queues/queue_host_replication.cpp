@@ -217,7 +217,7 @@ void QueueHost::finish_replication(LocalQueue& hosted, broker::Majority majority
   if (hosted.replicator != nullptr) {
     const std::uint64_t write = effects.wal.empty() ? 0 : effects.next_write;
     if (hosted.has_members) hosted.replicator->update_online(catalog_, majority);
-    hosted.replicator->set_given_up(majority == broker::Majority::lost && gate_.refuses(hosted.ref.id));
+    hosted.replicator->set_wait_expired(majority == broker::Majority::lost && gate_.refuses(hosted.ref.id));
     hosted.replicator->end_batch(messages, write, effects.durable.of(hosted.ref.id), now,
                                  effects.of_replicator(catch_up_budget_));
     if (const std::uint64_t batch = hosted.replicator->last_batch_index();

@@ -210,11 +210,11 @@ void ShardSender::announce_cluster_state(const broker::ClusterState& cluster_sta
     if (to != self_) batches_[to].cluster_state = cluster_state;
 }
 
-bool ShardSender::announce_sick_disks(const SickDisks& disks) {
-  if (disks == announced_sick_disks_) return false;
-  announced_sick_disks_ = disks;
+bool ShardSender::announce_unhealthy_disks(const UnhealthyDisks& disks) {
+  if (disks == announced_unhealthy_disks_) return false;
+  announced_unhealthy_disks_ = disks;
   for (ShardIndex to = 0; to < batches_.size(); ++to)
-    if (to != self_) batches_[to].sick_disks = disks;
+    if (to != self_) batches_[to].unhealthy_disks = disks;
   return true;
 }
 

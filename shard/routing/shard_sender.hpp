@@ -75,7 +75,7 @@ class ShardSender {
   void announce_cluster_state(const broker::ClusterState& cluster_state);
   // Tells the other shards of this node which disks have failed or stalled. Does nothing and returns false if `disks`
   // is the same as in the last call.
-  bool announce_sick_disks(const SickDisks& disks);
+  bool announce_unhealthy_disks(const UnhealthyDisks& disks);
   void send_connections(ShardIndex to, broker::session::ClientTotals counts) {
     batches_[to].connections = std::move(counts);
   }
@@ -161,7 +161,7 @@ class ShardSender {
   std::uint64_t generation_ = 0;
   std::vector<NodeId> announced_unreachable_;
   broker::PeerStates announced_peers_;
-  SickDisks announced_sick_disks_;
+  UnhealthyDisks announced_unhealthy_disks_;
   std::vector<NodeId> connection_resets_;
 };
 

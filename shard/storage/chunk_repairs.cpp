@@ -112,22 +112,22 @@ bool ChunkRepairs::step(const broker::ChunkKey& key, Repair& repair, const Now& 
     return false;
   }
 
-  const std::vector<NodeId> silent = silent_nodes(*queue, repair);
-  if (std::ranges::none_of(silent, [&](NodeId node) { return catalog_.node_reachable(node); }))
-    repair.last_sources = silent;
+  const std::vector<NodeId> unresponsive = unresponsive_nodes(*queue, repair);
+  if (std::ranges::none_of(unresponsive, [&](NodeId node) { return catalog_.node_reachable(node); }))
+    repair.last_sources = unresponsive;
   repair.began_at = std::min(repair.began_at, now.instant_ms);
   const bool has_had_turn = repair.waiting.empty() && now.instant_ms >= repair.began_at + kTurn_ms;
-  if (!silent.empty() && has_had_turn && !postponed_.empty()) {
+  if (!unresponsive.empty() && has_had_turn && !postponed_.empty()) {
     postponed_.emplace(key, repair.error);
     return true;
   }
   // The read that has found the damage may be older than the rewrite of an earlier repair, whose source is released by
   // now. It may also have failed only once.
-  if (silent.empty() && repair.phase == Phase::asking && !is_unreadable(repair.error)) {
+  if (unresponsive.empty() && repair.phase == Phase::asking && !is_unreadable(repair.error)) {
     repair.phase = Phase::rereading;
     effects.loads.push_back({queue->ref, key.level, key.first, broker::ForReread{repair.id}});
   }
-  if (silent.empty() && repair.phase != Phase::rereading) {
+  if (unresponsive.empty() && repair.phase != Phase::rereading) {
     // A reader that loses messages reports that itself.
     if (repair.waiting.empty() && !std::exchange(repair.has_reported_lack, true))
       effects.log.push_back(fault_line(
@@ -145,7 +145,7 @@ bool ChunkRepairs::step(const broker::ChunkKey& key, Repair& repair, const Now& 
     std::vector<broker::PositionRange> ranges = missing->ranges();
     // A chunk has fewer messages than that.
     ranges.resize(std::min(ranges.size(), mirror::kRangesPerPart));
-    for (const NodeId node : silent)
+    for (const NodeId node : unresponsive)
       if (catalog_.node_reachable(node))
         effects.outbound_replication.push_back({node, {queue->ref, mirror::RepairRequest{repair.id, ranges}}});
   }
@@ -155,16 +155,16 @@ bool ChunkRepairs::step(const broker::ChunkKey& key, Repair& repair, const Now& 
 
 // The repair waits for every node that may have a copy, even one that is away: it may be the last one with these
 // messages. A joining node that is away is not awaited.
-std::vector<NodeId> ChunkRepairs::silent_nodes(const broker::QueueDefinition& queue, const Repair& repair) const {
-  std::vector<NodeId> silent = queue.mirrors;
-  silent.push_back(queue.owner);
-  std::ranges::copy(queue.retained->former_mirrors, std::back_inserter(silent));
+std::vector<NodeId> ChunkRepairs::unresponsive_nodes(const broker::QueueDefinition& queue, const Repair& repair) const {
+  std::vector<NodeId> unresponsive = queue.mirrors;
+  unresponsive.push_back(queue.owner);
+  std::ranges::copy(queue.retained->former_mirrors, std::back_inserter(unresponsive));
   for (const NodeId node : queue.retained->protected_nodes())
-    if (!contains(silent, node)) silent.push_back(node);
-  std::erase_if(silent, [&](NodeId node) { return node == self_ || contains(repair.answered, node); });
-  std::erase_if(silent,
+    if (!contains(unresponsive, node)) unresponsive.push_back(node);
+  std::erase_if(unresponsive, [&](NodeId node) { return node == self_ || contains(repair.answered, node); });
+  std::erase_if(unresponsive,
                 [&](NodeId node) { return !catalog_.node_reachable(node) && contains(queue.group->joining, node); });
-  return silent;
+  return unresponsive;
 }
 
 mirror::OpenRepairs ChunkRepairs::open_repairs() const {

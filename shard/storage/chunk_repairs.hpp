@@ -127,7 +127,7 @@ class ChunkRepairs {
   // Advances one repair. Returns whether it has ended or was postponed.
   bool step(const broker::ChunkKey& key, Repair& repair, const Now& now, RepairEffects& effects);
   // The nodes whose answer the repair still needs.
-  std::vector<NodeId> silent_nodes(const broker::QueueDefinition& queue, const Repair& repair) const;
+  std::vector<NodeId> unresponsive_nodes(const broker::QueueDefinition& queue, const Repair& repair) const;
   void on_second_read(const ChunkReply& reply);
   // The positions in the chunk that the repair has not recovered yet. None: the chunk is no longer stored for the
   // queue.

@@ -65,7 +65,7 @@ class Recovery {
   persist::IoResult read_shard_wal(std::uint32_t shard);
   void read_wal_batch(std::uint32_t shard, broker::WalRecordReader reader, bool is_stored, bool& valid);
   bool read_meta(std::string_view key, std::string_view value);
-  void give_up_raft_log();
+  void discard_raft_log();
   void mark_replicas_damaged();
   persist::IoResult reset_progress();
   WalProgress progress_at_end(std::uint32_t shard, const persist::WalTail& tail) const;
@@ -307,7 +307,7 @@ persist::IoResult Recovery::read() {
   if (persist::IoResult outcome = read_records(); !outcome) return outcome;
   if (persist::IoResult outcome = read_key_blocks(); !outcome) return outcome;
   if (!undamaged_) contents_.distrust_keys();
-  if (may_lack_definitions_) give_up_raft_log();
+  if (may_lack_definitions_) discard_raft_log();
   recovered_shards_.resize(shards_);
   std::optional<std::vector<DivergentQueue>> divergent = read_divergent_queues(raft_state_);
   if (!divergent) return undecodable_error("the record of a queue with divergent messages");
@@ -337,7 +337,7 @@ persist::IoResult Recovery::read() {
 // The node may have lost votes and acknowledged entries, and so could vote twice in a term, or help to elect a leader
 // that lacks committed entries. Its catalog may also have holes that no later entry fills. Without its Raft state it
 // takes a new member id and gets a snapshot. Its catalog stays for the addresses of its peers.
-void Recovery::give_up_raft_log() {
+void Recovery::discard_raft_log() {
   const bool has_peers = catalog_.node_count() > 1 || identity_.has_had_peers;
   // The only voter has no leader to get a snapshot from.
   if (!has_peers || is_only_voter(raft_state_, identity_.self)) return;

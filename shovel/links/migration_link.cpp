@@ -254,11 +254,11 @@ class MigrationLink final : public Link {
     Visit& visit = *visit_;
     visit.expected = expected;
     if (visit.stage == Stage::counting) return subscribe();
-    const bool is_silent = std::exchange(visit.received, 0) == 0 && relay().empty();
+    const bool is_unresponsive = std::exchange(visit.received, 0) == 0 && relay().empty();
     const bool may_resume = !is_outbound() || !visit.is_limited;
     const bool must_yield =
         may_resume && now() > visit.began_at + kLongestVisit_ms && !due_.empty() && due_.begin()->first <= now();
-    if (is_silent || must_yield) return end_visit();
+    if (is_unresponsive || must_yield) return end_visit();
     visit.count_at = now() + kRecountEach_ms;
   }
 

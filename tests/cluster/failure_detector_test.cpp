@@ -119,9 +119,9 @@ TEST_CASE("a lost connection between two of three nodes marks neither as down") 
 
 TEST_CASE("a node that has just started does not report a peer as reachable before its first message") {
   DetectorFixture watch;
-  CHECK(watch.detector.silent_peers() == std::vector<NodeId>{kNodeB, kNodeC});
+  CHECK(watch.detector.unresponsive_peers() == std::vector<NodeId>{kNodeB, kNodeC});
   watch.advance(100, false, {});
-  CHECK(watch.detector.silent_peers() == std::vector<NodeId>{kNodeC});
+  CHECK(watch.detector.unresponsive_peers() == std::vector<NodeId>{kNodeC});
   CHECK(watch.detector.reachability(kNodeA, kNodeC) == Reachability::unknown);
   CHECK(watch.detector.reachability(kNodeC, kNodeA) == Reachability::unknown);
 }
@@ -132,7 +132,7 @@ TEST_CASE("a peer is silent after three missed heartbeats, and its last report n
   watch.advance(300, false, {});
   CHECK(watch.detector.reachability(kNodeC, kNodeB) == Reachability::reachable);
   watch.advance(100, false, {});
-  CHECK(watch.detector.silent_peers() == std::vector<NodeId>{kNodeC});
+  CHECK(watch.detector.unresponsive_peers() == std::vector<NodeId>{kNodeC});
   CHECK(watch.detector.reachability(kNodeC, kNodeB) == Reachability::unknown);
 }
 

@@ -28,7 +28,7 @@ constexpr std::uint64_t kOwnBatch = 10;
 constexpr Trust kTrusts[] = {Trust::verified, Trust::unverified, Trust::damaged};
 
 enum class Role : std::uint8_t { mirror, former_mirror, no_replica };
-enum class Presence : std::uint8_t { answered, silent, away };
+enum class Presence : std::uint8_t { answered, unresponsive, away };
 
 struct Peer {
   NodeId node;
@@ -43,7 +43,7 @@ struct Peer {
 std::vector<Peer> all_states_of(NodeId node) {
   std::vector<Peer> peers;
   for (const Role role : {Role::mirror, Role::former_mirror, Role::no_replica}) {
-    for (const Presence presence : {Presence::silent, Presence::away}) peers.push_back({node, role, presence});
+    for (const Presence presence : {Presence::unresponsive, Presence::away}) peers.push_back({node, role, presence});
     if (role == Role::no_replica) {
       peers.push_back({node, role});
       continue;
@@ -161,7 +161,7 @@ TEST_CASE_FIXTURE(Elections, "an election that waits without a limit because of 
     if (wait == nullptr) return;
     if (wait->until != kNever) FAIL("a timeout outlasts the long wait in: ", one.text());
     const auto may_answer = [](const Peer& peer) {
-      return peer.role == Role::mirror && peer.presence == Presence::silent;
+      return peer.role == Role::mirror && peer.presence == Presence::unresponsive;
     };
     if (one.trust != Trust::damaged || std::ranges::any_of(one.peers, may_answer)) return;
     ++waits;

@@ -119,7 +119,7 @@ TEST_CASE_FIXTURE(Candidate, "a candidate that is behind one member waits briefl
   }
 }
 
-TEST_CASE_FIXTURE(Candidate, "a candidate concedes to a healthy member rather than to a sick one") {
+TEST_CASE_FIXTURE(Candidate, "a candidate concedes to a healthy member rather than to an unhealthy one") {
   apply(broker::SetNodeHealth{kSecond, 1, broker::NodeHealth::failed_disk});
   election.on(kSecond, copy_at(12));
   CHECK(answer(kThird, copy_at(11)) == Outcome::conceded);

@@ -128,13 +128,13 @@ TEST_CASE("an alarm of another node blocks publishers until it clears, or until 
   CHECK(std::ranges::find(cleared.log, "memory resource limit alarm cleared across the cluster", &LogLine::text) !=
         cleared.log.end());
   lone.step(heartbeat(broker::session::kDiskAlarm));
-  ShardEffects silent = lone.advance(300);
+  ShardEffects unresponsive = lone.advance(300);
   for (int i = 0; i < 10; ++i) {
     ShardEffects more = lone.advance(100);
-    for (LogLine& line : more.log) silent.log.push_back(std::move(line));
+    for (LogLine& line : more.log) unresponsive.log.push_back(std::move(line));
   }
-  CHECK(std::ranges::find(silent.log, "disk resource limit alarm cleared across the cluster", &LogLine::text) !=
-        silent.log.end());
+  CHECK(std::ranges::find(unresponsive.log, "disk resource limit alarm cleared across the cluster", &LogLine::text) !=
+        unresponsive.log.end());
   CHECK(lone.shard->controller()->status_of(kOtherNode) == nullptr);
 }
 

@@ -62,7 +62,7 @@ struct LinkedBrokers {
     void cut(bool silently = false) {
       for (const PipePtr& pipe : std::span(pipes()).subspan(1)) {
         pipe->to_broker = pipe->to_client = {};
-        (silently ? pipe->is_silent : pipe->is_abandoned) = true;
+        (silently ? pipe->is_unresponsive : pipe->is_abandoned) = true;
       }
     }
     std::vector<LinkStatus> links() const {

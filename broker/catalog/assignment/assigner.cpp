@@ -149,8 +149,8 @@ void ReplicatedCatalog::Assigner::reassign_later(VhostDefinition& vhost, QueueId
   changes_.push_back(ReassignmentChanged{vhost.id});
 }
 
-// There are three reasons to transfer a queue, in this order: a move wants another owner; its owner is sick or leaves
-// the members; or `ha-mode: nodes` does not name its owner.
+// There are three reasons to transfer a queue, in this order: a move wants another owner; its owner is unhealthy or
+// leaves the members; or `ha-mode: nodes` does not name its owner.
 NodeId ReplicatedCatalog::preferred_owner(QueueId id) const {
   const QueueRecord* queue = topology_.queue(id);
   if (queue == nullptr || queue->definition.in_sync.empty()) return {};
@@ -159,10 +159,10 @@ NodeId ReplicatedCatalog::preferred_owner(QueueId id) const {
   if (changes_owner && contains(queue->definition.in_sync, move.to) && node(move.to)->health == NodeHealth::healthy)
     return move.to;
   const NodeDefinition* present = node(queue->definition.owner);
-  const bool is_sick = present != nullptr && present->health != NodeHealth::healthy;
+  const bool is_unhealthy = present != nullptr && present->health != NodeHealth::healthy;
   const bool is_leaving = contains(queue->definition.group->leaving, queue->definition.owner);
   if (is_leaving && !move.takes_over) return successor_of_leaving_owner(*this, queue->definition);
-  if (is_sick) return healthy_successor(*this, queue->definition);
+  if (is_unhealthy) return healthy_successor(*this, queue->definition);
   if (!has_mirror_policy(*queue)) return {};
   const MirrorSpec spec = mirror_spec(*this, policy_of(*queue));
   const NodeId owner = queue->definition.owner;

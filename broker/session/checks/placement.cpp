@@ -19,8 +19,8 @@ std::vector<Candidate> candidates(const Catalog& catalog) {
   catalog.for_each_node([&](const NodeDefinition& node) {
     if (takes_new_queues(node)) nodes.push_back({node.id});
   });
-  const auto is_sick = [&](const Candidate& one) { return catalog.node(one.node)->health != NodeHealth::healthy; };
-  if (!std::ranges::all_of(nodes, is_sick)) std::erase_if(nodes, is_sick);
+  const auto is_unhealthy = [&](const Candidate& one) { return catalog.node(one.node)->health != NodeHealth::healthy; };
+  if (!std::ranges::all_of(nodes, is_unhealthy)) std::erase_if(nodes, is_unhealthy);
   return nodes;
 }
 

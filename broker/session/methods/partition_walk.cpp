@@ -30,10 +30,10 @@ bool ask(MethodContext& ctx, const QueueDefinition& first, std::size_t number, c
   const QueueDefinition* partition = ctx.step.catalog.queue(first.partitioning->partitions[number]);
   if (partition == nullptr || !is_available(ctx.step.catalog, partition->owner, ctx.session.self.node)) return false;
   // A silent partition must not hold up the use of the other ones. Only a purge and a deletion need them all.
-  const bool is_silent =
+  const bool is_unresponsive =
       partition->owner != ctx.session.self.node && !ctx.step.catalog.node_reachable(partition->owner);
   const bool is_removal = std::holds_alternative<Purge>(request) || std::holds_alternative<Delete>(request);
-  if (is_silent && !is_removal) {
+  if (is_unresponsive && !is_removal) {
     ctx.channel.partitions->walk->has_unresponsive = true;
     return false;
   }

@@ -117,7 +117,7 @@ void Announcements::announce_up(const ClusterView& view, Instant now, StepEffect
 bool Announcements::awaits_failover(const ClusterView& view, Instant now) {
   if (view.has_registered() || !view.self()->running || !has_absent_peer(view)) return false;
   // The other nodes may reach that node, and then never mark it.
-  awaits_failover_until_ = std::min(awaits_failover_until_, now + 2 * view.detector.settings().give_up_after_ms());
+  awaits_failover_until_ = std::min(awaits_failover_until_, now + 2 * view.detector.settings().failed_after_ms());
   return now < awaits_failover_until_;
 }
 

@@ -13,7 +13,7 @@ using broker::NodeHealth;
 
 namespace {
 
-// A disk is sick only if it takes this many times as long as those of the other nodes.
+// A disk is unhealthy only if it takes this many times as long as those of the other nodes.
 constexpr std::uint64_t kTimesSlower = 5;
 // Syncs below this time never count as slow: they do not hold up a queue by much, however fast the other disks are.
 constexpr std::uint64_t kSlowSync_us = 10'000;
@@ -78,7 +78,7 @@ NodeHealth disk_health(NodeId node, const std::vector<NodeDisk>& disks, const Cl
   }
   const std::uint32_t sync_us = own->status.sync_us;
   const std::uint32_t wait_ms = own->status.wait_ms;
-  if (wait_ms >= view.detector.settings().give_up_after_ms() && stands_out(std::uint64_t{wait_ms} * 1000, waits_us) &&
+  if (wait_ms >= view.detector.settings().failed_after_ms() && stands_out(std::uint64_t{wait_ms} * 1000, waits_us) &&
       (wait_ms >= kSharedWaitMax_ms || waits_alone(*own, disks, view.catalog)))
     return NodeHealth::failed_disk;
   return sync_us >= kSlowSync_us && stands_out(sync_us, syncs_us) ? NodeHealth::slow_disk : NodeHealth::healthy;
@@ -158,8 +158,8 @@ void HealthMonitor::judge(const broker::NodeDefinition& node, NodeHealth seen, c
   proposal_ = effects.propose({broker::SetNodeHealth{node.id, node.incarnation, seen}});
 }
 
-// With a sick disk on the leader, a commit needs more of the followers. With a broken connection, one follower gets no
-// entries at all.
+// With an unhealthy disk on the leader, a commit needs more of the followers. With a broken connection, one follower
+// gets no entries at all.
 void HealthMonitor::hand_over_leadership(const ClusterView& view, Instant now, StepEffects& effects) {
   if (view.self() == nullptr || view.self()->health == NodeHealth::healthy || now < next_hand_over_at_) return;
   if (view.proposals.is_unapplied(proposal_)) return;

@@ -37,7 +37,7 @@ void Liveness::step(const DetectorInput& input, const ClusterView& view, Instant
   own_status_.revision = view.catalog.revision();
   const std::vector<NodeId> unreachable = found.report.value_or(std::vector<NodeId>{});
   for (const NodeId to : found.heartbeats)
-    effects.send(to, Heartbeat{unreachable, own_status_, detector_.silent_peers(), detector_.peers(),
+    effects.send(to, Heartbeat{unreachable, own_status_, detector_.unresponsive_peers(), detector_.peers(),
                                view.freshness.report_for(to, view, now)});
   if (!view.is_leader() || view.stops_together()) return;
   for (const NodeLiveness& liveness : found.proposals) {
@@ -51,11 +51,11 @@ void Liveness::step(const DetectorInput& input, const ClusterView& view, Instant
 
 void Liveness::report(const DetectorEffects& found, const ClusterView& view, Instant now, StepEffects& effects) {
   for (const NodeId node : found.became_reachable) {
-    const auto silent = unreachable_since_.find(node);
-    if (silent == unreachable_since_.end() || view.catalog.node(node) == nullptr) continue;
+    const auto unresponsive = unreachable_since_.find(node);
+    if (unresponsive == unreachable_since_.end() || view.catalog.node(node) == nullptr) continue;
     const std::string name = view.name_of(node);
     effects.output.log_lines.push_back(
-        fmt::format("peer: node {} reachable again after {} ms", name, now - silent->second));
+        fmt::format("peer: node {} reachable again after {} ms", name, now - unresponsive->second));
     effects.output.node_events.emplace_back(PeerReachability{name, true});
   }
   for (const NodeId node : found.became_unreachable) {
@@ -81,8 +81,8 @@ void Liveness::step(Received<Heartbeat> heartbeat, const ClusterView& view, Inst
         effects.output.node_events.emplace_back(AlarmChange{std::move(type), set, peer->name});
   }
   Heartbeat& report = heartbeat.message;
-  step(ObserverReport{from, std::move(report.unreachable), std::move(report.silent), std::move(report.peers)}, view,
-       now, effects);
+  step(ObserverReport{from, std::move(report.unreachable), std::move(report.unresponsive), std::move(report.peers)},
+       view, now, effects);
 }
 
 void Liveness::step(const NodesChanged&, const ClusterView& view, Instant now, StepEffects& effects) {
@@ -138,7 +138,7 @@ void Liveness::review_refusals(const ClusterView& view, Instant now) {
 void Liveness::step(const ProcessStops&, const ClusterView& view, Instant now, StepEffects& effects) {
   own_status_.is_stopping = true;
   own_status_.serves = false;
-  Heartbeat heartbeat{{}, own_status_, detector_.silent_peers()};
+  Heartbeat heartbeat{{}, own_status_, detector_.unresponsive_peers()};
   for (const auto& [node, since] : unreachable_since_)
     if (detector_.is_unreachable(node)) heartbeat.unreachable.push_back(node);
   view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
@@ -239,13 +239,13 @@ broker::PeerState::Observed Liveness::observe(const broker::NodeDefinition& node
   if (const auto since = out_of_step_since_.find(node.id); since != out_of_step_since_.end())
     absent_ms = now - since->second;
   if (detector_.is_unreachable(node.id)) absent_ms = std::max(absent_ms, now - unreachable_since_.at(node.id));
-  const bool is_silent = absent_ms >= Outages::kQuorumGrace_ms || outages_.was_replaced_long_ago(node, now);
+  const bool is_unresponsive = absent_ms >= Outages::kQuorumGrace_ms || outages_.was_replaced_long_ago(node, now);
   const auto replaceable = replaceable_since_.find(node.id);
-  const bool is_failover_overdue =
-      is_silent && replaceable != replaceable_since_.end() && now >= replaceable->second + Outages::kQuorumGrace_ms;
+  const bool is_failover_overdue = is_unresponsive && replaceable != replaceable_since_.end() &&
+                                   now >= replaceable->second + Outages::kQuorumGrace_ms;
   const bool is_lost = node.running ? is_failover_overdue : outages_.seems_ended(node) || excluded_.contains(node.id);
   if (absent_ms >= outages_.wait_limit_ms() || is_lost) return failed;
-  return is_silent ? unresponsive : responsive;
+  return is_unresponsive ? unresponsive : responsive;
 }
 
 broker::PeerStates Liveness::peer_states(const broker::Catalog& catalog, Instant now) const {

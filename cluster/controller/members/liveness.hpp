@@ -48,7 +48,7 @@ class Liveness {
   Liveness(NodeId self, const ControllerSettings& settings, Instant now)
       : self_(self),
         detector_(self, settings.detector, now),
-        outages_(settings.ended_after_ms, settings.detector.give_up_after_ms(), settings.wait_limit_ms),
+        outages_(settings.ended_after_ms, settings.detector.failed_after_ms(), settings.wait_limit_ms),
         own_status_(settings.status) {}
 
   void step(const DetectorInput& input, const ClusterView& view, Instant now, StepEffects& effects);

@@ -19,7 +19,7 @@ from tests.bench.figures.brokers import RabbitMQ, Warren, three_nodes
 from tests.bench.figures.compare import print_row, show
 from tests.bench.figures.scenarios import QUORUM
 from tests.support.paths import ROOT
-from tests.support.sick_disk import SickDisks
+from tests.support.unhealthy_disk import UnhealthyDisks
 
 KIB, MIB = 1 << 10, 1 << 20
 CONFIRMS_IN_FLIGHT = 100
@@ -77,10 +77,10 @@ SWEEPS = [
 
 
 @contextlib.contextmanager
-def sick_disks():
+def unhealthy_disks():
     """Brokers that start meanwhile can be given slow syncs. That costs them time, so the other sweeps go without it."""
     with tempfile.TemporaryDirectory() as folder:
-        disks = SickDisks(folder)
+        disks = UnhealthyDisks(folder)
         os.environ |= disks.environment
         try:
             yield disks
@@ -172,7 +172,7 @@ def main():
     for layout in LAYOUTS:
         for delays_syncs in sorted({sweep.delays_syncs for sweep in sweeps}):
             group = [sweep for sweep in sweeps if sweep.delays_syncs == delays_syncs]
-            with sick_disks() if delays_syncs else contextlib.nullcontext() as disks:
+            with unhealthy_disks() if delays_syncs else contextlib.nullcontext() as disks:
                 for sweep, value, rates in measure(brokers, layout, group, disks, options):
                     print_point(layout, sweep, value, rates)
                     for broker, rate in rates.items():

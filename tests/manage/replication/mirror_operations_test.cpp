@@ -124,8 +124,8 @@ TEST_CASE("verify_queue asks the owner, with the requested time limit") {
   REQUIRE(std::get<AdminResult>(result).ok());
   CHECK(text_of(*std::get<AdminResult>(result)->if_object(), "message") ==
         "Queue 'q' in vhost '/' is the same on every node: 1 message (digest 0000000000000007)");
-  const RequestStep silent = needed.next_step({}, needed.arguments, admin_context(fixture));
-  CHECK(std::get<AdminResult>(silent).error().code == kTemporary);
+  const RequestStep unresponsive = needed.next_step({}, needed.arguments, admin_context(fixture));
+  CHECK(std::get<AdminResult>(unresponsive).error().code == kTemporary);
   fixture.apply(broker::DeleteQueue{queue.id});
   const RequestStep gone = needed.next_step(same, needed.arguments, admin_context(fixture));
   CHECK(std::get<AdminResult>(gone).error().message == "not_found");

@@ -10,7 +10,7 @@ import pytest
 from tests.support.doctor import problems
 from tests.support.mirrored import drained, fill, numbered
 from tests.support.ports import free_port
-from tests.support.sick_disk import FAILS, HANGS, SickDisks
+from tests.support.unhealthy_disk import FAILS, HANGS, UnhealthyDisks
 from tests.support.waiting import WITHIN, wait_for
 
 ALARM = "disk failure alarm set"
@@ -19,7 +19,7 @@ HANG_FOUND_AFTER = 10  # seconds, if cluster_publish_timeout is shorter
 
 @pytest.fixture
 def disks(cluster):
-    disks = SickDisks(cluster.folder)
+    disks = UnhealthyDisks(cluster.folder)
     cluster.environment |= disks.environment
     return disks
 

@@ -19,7 +19,7 @@ from tests.support.mirrored import (
     queue_nodes,
 )
 from tests.support.network import NamespacedNode, Network
-from tests.support.sick_disk import SickDisks
+from tests.support.unhealthy_disk import UnhealthyDisks
 from tests.support.waiting import WITHIN, wait_for
 
 OLD, NEW = numbered(20, "old"), numbered(20, "new")
@@ -99,7 +99,7 @@ def test_two_nodes_serve_after_all_three_went_down(cluster, number):
 
 def with_bad_sector(cluster, *kinds):
     """Node a owns the quorum queue m, and cannot read a message of it. Returns the disks, the node and the messages."""
-    disks = SickDisks(cluster.folder)
+    disks = UnhealthyDisks(cluster.folder)
     cluster.environment |= disks.environment
     a, *_ = declared_quorum(cluster.form(*kinds, options=cluster.configured(PAGED)))
     bodies = [body.ljust(1000, b".") for body in numbered(1000, "stored ")]

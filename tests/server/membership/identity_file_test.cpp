@@ -122,7 +122,7 @@ TEST_CASE("a provisional identity can be given up and erased") {
   StoredIdentity stored = sample();
   stored.identity.is_provisional = stored.erase_data = true;
   REQUIRE(write_identity(data_dir, stored).ok());
-  CHECK(read_identity(data_dir).value().is_given_up());
+  CHECK(read_identity(data_dir).value().is_join_abandoned());
   erase_identity(data_dir);
   CHECK_FALSE(read_identity(data_dir));
 }

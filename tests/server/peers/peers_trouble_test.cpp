@@ -271,7 +271,7 @@ TEST_CASE("an RPC that finds no node, the wrong node or no response ends with an
   PeersFixture world;
   PeerNode one(world, kFirst);
   PeerNode other(world, kSecond, 1, "another");
-  PeerNode silent(world, NodeId(3));
+  PeerNode unresponsive(world, NodeId(3));
   auto gone = std::make_unique<PeerNode>(world, NodeId(4));
   const std::uint16_t free_port = gone->peers->port();
   gone.reset();
@@ -280,7 +280,7 @@ TEST_CASE("an RPC that finds no node, the wrong node or no response ends with an
   RpcResult late;
   one.peers->call("127.0.0.1", free_port, "?", 10'000, unreachable.handler());
   one.peers->call("127.0.0.1", other.peers->port(), "?", 10'000, wrong.handler());
-  one.peers->call("127.0.0.1", silent.peers->port(), "?", 300, late.handler());
+  one.peers->call("127.0.0.1", unresponsive.peers->port(), "?", 300, late.handler());
   CHECK_FALSE(unreachable.received);
   CHECK(world.run_until([&] { return unreachable.received && wrong.received && late.received; }));
   CHECK(unreachable.message == "Connection refused");
@@ -288,9 +288,9 @@ TEST_CASE("an RPC that finds no node, the wrong node or no response ends with an
   CHECK(late.message.find("timed out") != std::string::npos);
   CHECK_FALSE((unreachable.ok || wrong.ok || late.ok));
   // Late and unknown responses are ignored.
-  REQUIRE(silent.rpc_requests.size() == 1);
-  silent.peers->reply(silent.rpc_requests.front().first, "too late");
-  silent.peers->reply(12345, "without a request");
+  REQUIRE(unresponsive.rpc_requests.size() == 1);
+  unresponsive.peers->reply(unresponsive.rpc_requests.front().first, "too late");
+  unresponsive.peers->reply(12345, "without a request");
 }
 
 TEST_CASE("after close() there are no events and no responses") {

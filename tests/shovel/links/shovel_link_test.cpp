@@ -148,19 +148,19 @@ TEST_CASE_FIXTURE(CopyingExchange, "a former queue stays while an earlier connec
   set(R"("src-exchange":"amq.direct","src-exchange-key":"new")", without_heartbeats);
   // The link stops in order, but the network fails just before its connection.close arrives.
   const std::string_view connection_close("\0\x0a\0\x32", 4);
-  for (int turn = 0; turn < 200 && !earlier->is_silent; ++turn) {
+  for (int turn = 0; turn < 200 && !earlier->is_unresponsive; ++turn) {
     b.turn();
     a.turn();
     a.host.turn(now);
     now.instant_ms += kTurn_ms;
-    earlier->is_silent = earlier->to_broker.find(connection_close) != std::string::npos;
+    earlier->is_unresponsive = earlier->to_broker.find(connection_close) != std::string::npos;
   }
-  REQUIRE(earlier->is_silent);
+  REQUIRE(earlier->is_unresponsive);
   pass(120'000);
   CHECK(source_queues() == 2);
   CHECK(a.take("out") == "0");
 
-  earlier->is_silent = false;
+  earlier->is_unresponsive = false;
   earlier->is_abandoned = true;
   pass_deletion();
   CHECK(a.take("out") == "1");

@@ -14,7 +14,7 @@ constexpr std::uint64_t kBurstMax = 12;
 void Client::act() {
   if (phase_ != Phase::working) return act_after_faults();
   // The broker closes a connection without heartbeats.
-  if (plan_.heartbeat_s != 0 && rng_.one_in(400)) silent_until_ = sim_.now + 3 * plan_.heartbeat_s * kSecond;
+  if (plan_.heartbeat_s != 0 && rng_.one_in(400)) unresponsive_until_ = sim_.now + 3 * plan_.heartbeat_s * kSecond;
   if (plan_.lazy) world_.set_reading(socket_, rng_.one_in(12));
   const Weights& weights = plan_.weights;
   const std::uint64_t rare = 4000;

@@ -37,12 +37,12 @@ void Client::on_wake() {
   wake_planned_ = false;
   if (state_ == State::disconnected) {
     if (phase_ == Phase::leaving || (phase_ == Phase::healed && plan_.drain.empty())) return;
-    silent_until_ = 0;
+    unresponsive_until_ = 0;
     connect();
-  } else if (state_ == State::open && silent_until_ <= sim_.now) {
+  } else if (state_ == State::open && unresponsive_until_ <= sim_.now) {
     act();
   }
-  if (plan_.heartbeat_s != 0 && state_ == State::open && silent_until_ <= sim_.now &&
+  if (plan_.heartbeat_s != 0 && state_ == State::open && unresponsive_until_ <= sim_.now &&
       sim_.now - last_sent_at_ > plan_.heartbeat_s * kSecond / 3)
     wire_->send_heartbeat();
   flush();

@@ -6,7 +6,7 @@ sim_sources += files(
   'delayed/delay_client.cpp',
   'delayed/delay_work.cpp',
   'disks/disk_work.cpp',
-  'disks/sick_disks.cpp',
+  'disks/unhealthy_disks.cpp',
   'elastic/elastic_work.cpp',
   'everyday/everyday_work.cpp',
   'faults.cpp',

@@ -184,7 +184,7 @@ class World {
   // A process that starts finds that the ports of ended processes refuse connections.
   void report_refusals_at_start(Member& observer);
 
-  // disks/sick_disks.cpp
+  // disks/unhealthy_disks.cpp
   // For a while the syncs of this node hang, fail or are slow, or those of all nodes are slow.
   void sicken_disk(Member& member);
   void report_disks();

@@ -83,7 +83,7 @@ TEST_CASE_FIXTURE(JudgingLeader, "a disk counts as slow when it has been so for 
   }
 }
 
-TEST_CASE_FIXTURE(JudgingLeader, "no node is sick unless its disk stands out") {
+TEST_CASE_FIXTURE(JudgingLeader, "no node is unhealthy unless its disk stands out") {
   SUBCASE("all are slow") { disks = {kSlow, kSlow, DiskStatus{60'000, 0}}; }
   SUBCASE("all hang") { disks = {kHung, kHung, kHung}; }
   SUBCASE("most are slow") { disks = {kSlow, kSlow, kFast}; }
@@ -104,7 +104,7 @@ TEST_CASE_FIXTURE(JudgingLeader, "a disk that hangs now and then gets one verdic
   CHECK(verdicts == "2:failed");
 }
 
-TEST_CASE_FIXTURE(JudgingLeader, "a sick leader hands over its leadership, at most every two seconds") {
+TEST_CASE_FIXTURE(JudgingLeader, "an unhealthy leader hands over its leadership, at most every two seconds") {
   disks[0] = kHung;
   CHECK(run(2100) == "1:failed");
   CHECK(hand_overs == 1);

@@ -101,15 +101,15 @@ TEST_CASE("a silent node is given up at the wait limit, and until it is back") {
   ControllerCluster cluster;
   cluster.settings.wait_limit_ms = 5000;
   cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
-  const auto given_up = [&] { return failed_nodes(cluster.node(1).controller->peer_states(cluster.now)); };
+  const auto considered_failed = [&] { return failed_nodes(cluster.node(1).controller->peer_states(cluster.now)); };
   cluster.node(3).disconnected = true;
   cluster.advance(5000);
-  CHECK(given_up().empty());
+  CHECK(considered_failed().empty());
   cluster.advance(1000);
-  CHECK(given_up() == std::vector{NodeId(3)});
+  CHECK(considered_failed() == std::vector{NodeId(3)});
   cluster.node(3).disconnected = false;
   cluster.advance(4000);
-  CHECK(given_up().empty());
+  CHECK(considered_failed().empty());
 }
 
 TEST_CASE("being marked as up does not restart the wait for a node that stays silent") {

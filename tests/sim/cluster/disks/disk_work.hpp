@@ -1,4 +1,4 @@
-// The mix `disks`: sick disks, and damage to the data of nodes.
+// The mix `disks`: unhealthy disks, and damage to the data of nodes.
 #pragma once
 
 #include <cstdint>

@@ -82,7 +82,7 @@ void LinkWork::operate(Member& at) {
     Pipe& pipe = *far_.pipes()[1 + rng_.below(far_.pipes().size() - 1)];
     pipe.to_broker.resize(rng_.below(pipe.to_broker.size() + 1));
     pipe.to_client.clear();
-    (rng_.one_in(3) ? pipe.is_silent : pipe.is_abandoned) = true;
+    (rng_.one_in(3) ? pipe.is_unresponsive : pipe.is_abandoned) = true;
     ++world_.checks_.counts["connections of links broken"];
   } else if (extra == shovels_.end()) {
     JsonMap value = shovel_value(kFarUri, "extra", kFarUri, "out");

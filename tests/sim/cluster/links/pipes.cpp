@@ -79,7 +79,7 @@ void LoneBroker::turn() {
     const SessionId session = pipe->session();
     if (const std::string bytes = pipe->take_output(); session && !bytes.empty())
       feed(shard::ClientBytes{session, bytes});
-    if (!pipe->connected() || !pipe->is_abandoned || pipe->is_silent) continue;
+    if (!pipe->connected() || !pipe->is_abandoned || pipe->is_unresponsive) continue;
     pipe->on_disconnect();
     feed(shard::ClientDisconnected{session});
   }
@@ -113,7 +113,7 @@ LinkHost::LinkHost(const shard::Shard& shard, std::uint64_t seed, Handlers handl
 
 void LinkHost::turn(const Now& now) {
   for (const auto& [id, pipe] : pipes_) {
-    if (pipe->is_silent) continue;
+    if (pipe->is_unresponsive) continue;
     // In parts, so that a link can stop reading.
     const std::string bytes = pipe->to_client.substr(0, pipe->is_read ? shovel::Client::kWriteBytes : 0);
     pipe->to_client.erase(0, bytes.size());
@@ -144,7 +144,7 @@ void LinkHost::apply_effects(const Now& now) {
 void LinkHost::crash(bool has_power) {
   for (const auto& [id, pipe] : pipes_) {
     pipe->to_broker.clear();
-    (has_power ? pipe->is_abandoned : pipe->is_silent) = true;
+    (has_power ? pipe->is_abandoned : pipe->is_unresponsive) = true;
   }
 }
 

@@ -18,14 +18,14 @@ struct Pipe final : Connection {
   void connect(MemberIndex at, SessionId session) override { at_ = at, session_ = session; }
   void on_disconnect() override { session_ = {}; }
   void on_bytes(std::string_view bytes, const Member&, const broker::Catalog&, Micros) override { to_client += bytes; }
-  std::string take_output() override { return is_silent ? "" : std::exchange(to_broker, {}); }
+  std::string take_output() override { return is_unresponsive ? "" : std::exchange(to_broker, {}); }
   void act(const Member&) override {}
 
   std::string to_broker;
   std::string to_client;
   bool is_read = true;
-  bool is_silent = false;     // nothing arrives, not even the end of the connection
-  bool is_abandoned = false;  // by the client
+  bool is_unresponsive = false;  // nothing arrives, not even the end of the connection
+  bool is_abandoned = false;     // by the client
 };
 using PipePtr = std::shared_ptr<Pipe>;
 

@@ -33,7 +33,7 @@ void World::start_process(Member& member) {
   NodeProcess& process = processes_of_[member.index];
   if (process.number != 0 || process.was_removed) return;
   process.number = ++last_process_;
-  if (process.identity && process.identity->is_given_up()) {
+  if (process.identity && process.identity->is_join_abandoned()) {
     process.identity.reset();
     new_disk(member);
   }

@@ -55,8 +55,8 @@ void World::kill_owner(const Trigger& trigger) {
   publish_while_moving(trigger.entity);
   // A ram node that loses power loses its vote, too.
   const Member* owner = running(holders.front());
-  const bool is_silent = owner != nullptr && owner->disc() && mirror_rng_.one_in(4);
-  crash_later(holders.front(), is_silent ? CrashKind::power : CrashKind::process,
+  const bool is_unresponsive = owner != nullptr && owner->disc() && mirror_rng_.one_in(4);
+  crash_later(holders.front(), is_unresponsive ? CrashKind::power : CrashKind::process,
               random(is_second ? 4 * kKillWithin : kKillWithin), 1 + random(kOwnerAwayMax));
 }
 

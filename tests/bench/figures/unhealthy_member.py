@@ -11,7 +11,7 @@ import tempfile
 from tests.bench.figures.brokers import RabbitMQ, Warren, three_nodes
 from tests.bench.figures.scenarios import QUORUM, SAFE
 from tests.support.paths import ROOT
-from tests.support.sick_disk import SickDisks
+from tests.support.unhealthy_disk import UnhealthyDisks
 
 SLOW_MS = 20
 CLOUD_DISK_MS = 2
@@ -51,7 +51,7 @@ def main():
     if not options.no_peer:
         subprocess.run([ROOT / "tests/differential/install.sh"], check=True)
     with tempfile.TemporaryDirectory() as folder:
-        disks = SickDisks(folder)
+        disks = UnhealthyDisks(folder)
         os.environ |= disks.environment
         print(
             f"| broker | confirmed/s, all healthy | confirmed/s, {SLOW_MS} ms added to one member's fsyncs | p99 latency at 1,000 messages/s, ms |"

@@ -6,7 +6,7 @@ import pytest
 
 from tests.support.amqp.expectations import WITHIN
 from tests.support.mirrored import await_equal_copies, await_owner, declared_quorum, drained, fill, numbered
-from tests.support.sick_disk import FAILS, HANGS, SickDisks
+from tests.support.unhealthy_disk import FAILS, HANGS, UnhealthyDisks
 
 BEFORE, DURING = numbered(10, "before "), numbered(10, "during ")
 # Seconds. It takes this long only if the other disks are busy, as on a machine that does other work (decision 73).
@@ -16,14 +16,14 @@ BUSY_FOR = 3  # seconds; longer than a node is awaited whose queues cannot fail 
 
 @pytest.fixture
 def disks(cluster):
-    disks = SickDisks(cluster.folder)
+    disks = UnhealthyDisks(cluster.folder)
     cluster.environment |= disks.environment
     return disks
 
 
 @pytest.mark.parametrize("fault", [HANGS, FAILS], ids=["hang", "fail"])
-def test_a_member_with_a_sick_disk_stops_no_publisher(cluster, disks, fault):
-    """The two other members confirm, and the sick one catches up when its disk is well."""
+def test_a_member_with_a_unhealthy_disk_stops_no_publisher(cluster, disks, fault):
+    """The two other members confirm, and the unhealthy one catches up when its disk is well."""
     a, b, c = declared_quorum(cluster.form("disc", "disc", "disc"))
     fill(a, BEFORE)
     disks.set(c.process.pid, fault)

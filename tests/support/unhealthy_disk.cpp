@@ -1,4 +1,4 @@
-// Loaded into a broker with LD_PRELOAD. If $WARREN_SICK_DISKS has a file whose name is the id of the process, the
+// Loaded into a broker with LD_PRELOAD. If $WARREN_UNHEALTHY_DISKS has a file whose name is the id of the process, the
 // number in it is the delay of each sync in milliseconds; a negative one makes syncs fail. If it has a file
 // "audit", the syncs, allocations and removals of all threads are appended to that, as "THREAD FUNCTION".
 #include <dlfcn.h>
@@ -14,7 +14,7 @@
 namespace {
 
 std::string path_of(const std::string& name) {
-  const char* folder = std::getenv("WARREN_SICK_DISKS");
+  const char* folder = std::getenv("WARREN_UNHEALTHY_DISKS");
   return folder == nullptr ? "" : std::string(folder) + "/" + name;
 }
 

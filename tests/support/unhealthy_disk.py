@@ -7,15 +7,15 @@ HANGS = 10**9
 FAILS = -1
 
 
-class SickDisks:
+class UnhealthyDisks:
     """Works for brokers that start with `environment`. Keeps its files in `folder`."""
 
     def __init__(self, folder):
         self.folder = pathlib.Path(folder)
-        library = self.folder / "sick_disk.so"
+        library = self.folder / "unhealthy_disk.so"
         source = pathlib.Path(__file__).with_suffix(".cpp")
         subprocess.run(["g++", "-shared", "-fPIC", "-o", library, source], check=True)
-        self.environment = {"LD_PRELOAD": str(library), "WARREN_SICK_DISKS": str(folder)}
+        self.environment = {"LD_PRELOAD": str(library), "WARREN_UNHEALTHY_DISKS": str(folder)}
 
     def set(self, pid, delay_ms):
         """`delay_ms` may be HANGS or FAILS. With 0 the disk is well again."""
