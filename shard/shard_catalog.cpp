@@ -21,7 +21,7 @@ void Shard::replace_catalog(const broker::CatalogImage& image, std::vector<Diver
   const bool queues_ran = replica_.queues_run();
   const CatalogActions actions = replica_.replace(image);
   if (queues_ran)
-    reconciler_.set_aside(std::move(divergent), now_, host_effects());
+    reconciler_.hold_divergent(std::move(divergent), now_, host_effects());
   else
     settings_.divergent.insert(settings_.divergent.end(), divergent.begin(), divergent.end());
   follow(actions);

@@ -15,8 +15,8 @@ double by_queue_type(const QueueTypeStats& type) {
 double delivered_by_type(const QueueTypeStats& type) { return static_cast<double>(type.messages.deliver_get()); }
 
 template <broker::DeathReason Reason>
-double dead_letters(const DeadLetterStats& letters) {
-  return static_cast<double>(letters.dead[static_cast<std::size_t>(Reason)]);
+double dead_letters(const DeadLetterStats& stats) {
+  return static_cast<double>(stats.dead[static_cast<std::size_t>(Reason)]);
 }
 
 }  // namespace

@@ -159,10 +159,10 @@ IoResult BodyFile::read(const BodyLocation& at, ByteBuffer& value) const {
   return corrupt_error(at);
 }
 
-IoError BodyFile::set_aside(const BodyLocation& value) const {
+IoError BodyFile::quarantine(const BodyLocation& value) const {
   IoError error = corrupt_error(value);
   const std::string name = fmt::format("damaged-{}-{}", kName, value.offset);
-  const IoResult copied = copy_aside(*folder_, kName, value.offset, value.bytes, name);
+  const IoResult copied = quarantine_bytes(*folder_, kName, value.offset, value.bytes, name);
   error.message += copied ? "; copied to " + name : "; not copied: " + copied.error().message;
   return error;
 }

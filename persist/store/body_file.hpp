@@ -50,7 +50,7 @@ class BodyFile {
   // on another thread.
   IoResult read(const BodyLocation& at, ByteBuffer& value) const;
   // Copies a corrupt value to a file damaged-bodies-<offset>. Returns the error for the log, which names that file.
-  IoError set_aside(const BodyLocation& value) const;
+  IoError quarantine(const BodyLocation& value) const;
 
   // Returns free pages to the file system.
   void return_free_space();

@@ -164,7 +164,7 @@ Result<bool, IoError> FileStore::get(StoreTable table, std::string_view key, Byt
     // A commit may have replaced the body, and reused its pages, during the read.
     if (outcome.error().kind != IoErrorKind::corrupt) return std::move(outcome.error());
     if (settings_.read_only) return std::move(outcome.error());
-    if (failed == location) return body_file_.set_aside(location);
+    if (failed == location) return body_file_.quarantine(location);
     failed = location;
   }
 }

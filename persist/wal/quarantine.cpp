@@ -28,8 +28,8 @@ IoResult copy(File& from, std::uint64_t offset, std::uint64_t bytes, File& to) {
 
 }  // namespace
 
-IoResult copy_aside(Folder& folder, std::string_view file, std::uint64_t offset, std::uint64_t bytes,
-                    const std::string& name) {
+IoResult quarantine_bytes(Folder& folder, std::string_view file, std::uint64_t offset, std::uint64_t bytes,
+                          const std::string& name) {
   if (folder.open(name)) return Done{};
   auto from = folder.open(file);
   if (!from) return std::move(from.error());
@@ -46,7 +46,7 @@ std::string quarantine(Folder& folder, std::uint32_t shard, const WalCorruption&
   if (damage.file.empty()) return text + "(file missing)";
   text += fmt::format("(file {}, offset {})", damage.file, damage.offset);
   const std::string name = fmt::format("damaged-{}-{}", shard, damage.first_lsn);
-  const IoResult saved = copy_aside(folder, damage.file, damage.offset, damage.end_lsn - damage.first_lsn, name);
+  const IoResult saved = quarantine_bytes(folder, damage.file, damage.offset, damage.end_lsn - damage.first_lsn, name);
   return text + (saved ? fmt::format("; copied to {}", name) : fmt::format("; not copied: {}", saved.error().message));
 }
 

@@ -29,7 +29,7 @@ PasswordHasher::~PasswordHasher() {
 }
 
 void PasswordHasher::check(Check check, CheckHandler done) {
-  if (const std::optional<bool> matches = recall(check)) return done(matches);
+  if (const std::optional<bool> matches = cached_match(check)) return done(matches);
   const std::string source = check.source;
   add(source, [this, check = std::move(check), done = std::move(done)](bool is_dropped) {
     done(is_dropped ? std::nullopt : compute(check));
@@ -47,7 +47,7 @@ PasswordHasher::Counts PasswordHasher::counts() const {
   return {jobs_.size(), dropped_};
 }
 
-std::optional<bool> PasswordHasher::recall(const Check& check) {
+std::optional<bool> PasswordHasher::cached_match(const Check& check) {
   const std::lock_guard lock(mutex_);
   const auto found = remembered_.find(check.hash);
   if (found == remembered_.end()) return std::nullopt;
@@ -57,7 +57,7 @@ std::optional<bool> PasswordHasher::recall(const Check& check) {
 std::optional<bool> PasswordHasher::compute(const Check& check) {
   if (check.is_abandoned && check.is_abandoned()) return std::nullopt;
   // Clients that connect together wait for the first one only.
-  if (const std::optional<bool> matches = recall(check)) return matches;
+  if (const std::optional<bool> matches = cached_match(check)) return matches;
   if (!password_matches(check.hash, check.password.reveal())) return false;
   std::string fast_hash = hash_password(check.password.reveal(), manage::random_value<std::uint32_t>());
   const std::lock_guard lock(mutex_);

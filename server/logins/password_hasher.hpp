@@ -62,7 +62,7 @@ class PasswordHasher {
   void add(const std::string& source, Job job);
   void run();
   // None: the password of this hash is not remembered.
-  std::optional<bool> recall(const Check& check);
+  std::optional<bool> cached_match(const Check& check);
   std::optional<bool> compute(const Check& check);
 
   mutable std::mutex mutex_;

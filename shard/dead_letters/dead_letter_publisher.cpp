@@ -40,16 +40,16 @@ void DeadLetterPublisher::start(SessionRef self, std::uint64_t last_sequence) {
 // ---- first publishes ----
 
 void DeadLetterPublisher::publish(const SourcePtr& source, const broker::DeadMessage& dead,
-                                  const broker::MessageRef& letter, bool needs_confirm, const QueueDefinition& queue,
-                                  Commands& commands) {
+                                  const broker::MessageRef& dead_letter, bool needs_confirm,
+                                  const QueueDefinition& queue, Commands& commands) {
   const QueueId id = queue.ref.id;
   const broker::RouteBasis route = catalog_.route_basis(step_.now.instant_ms);
   Target& target = target_for(id, route);
   const bool has_claim = keeps_claim(*source, needs_confirm, queue);
   // A message that is published only once does not wait for a target that rejects those of other queues.
   const bool must_wait = has_claim ? target.is_blocked() : target.late_copies != 0 || source->dead->parked_for(id) != 0;
-  if (must_wait || is_busy(id, letter->traits().persistent)) return park(source, dead, id, route);
-  send({.source = source, .dead = dead, .has_claim = has_claim}, letter, queue, target, commands);
+  if (must_wait || is_busy(id, dead_letter->traits().persistent)) return park(source, dead, id, route);
+  send({.source = source, .dead = dead, .has_claim = has_claim}, dead_letter, queue, target, commands);
 }
 
 DeadLetterPublisher::Target& DeadLetterPublisher::target_for(QueueId id, broker::RouteBasis route) {
@@ -67,14 +67,14 @@ void DeadLetterPublisher::park(const SourcePtr& source, const broker::DeadMessag
   if (target.retry_at == kNever) continue_at(id, target, step_.now.instant_ms);
 }
 
-void DeadLetterPublisher::send(Copy copy, const broker::MessageRef& letter, const QueueDefinition& queue,
+void DeadLetterPublisher::send(Copy copy, const broker::MessageRef& dead_letter, const QueueDefinition& queue,
                                Target& target, Commands& commands) {
   Source& source = *copy.source;
-  copy.bytes = step_.allowance.pay_for_copy(*letter);
+  copy.bytes = step_.allowance.pay_for_copy(*dead_letter);
   in_flight_.add(source.vhost, copy.bytes);
   if (!copy.is_retry) source.in_flight_bytes += copy.bytes;
   const ConfirmedPublisher::Publish publish{
-      .message = letter, .redelivered = copy.dead.is_repeated, .tag = ++last_tag_, .route = target.route};
+      .message = dead_letter, .redelivered = copy.dead.is_repeated, .tag = ++last_tag_, .route = target.route};
   ++target.copies;
   if (copy.has_claim) {
     ++target.claims_in_flight;
@@ -229,14 +229,15 @@ bool DeadLetterPublisher::retry(const SourcePtr& source, QueueId id, Target& tar
     return true;
   }
   step_.allowance.spend(broker::dead_letter_units(*next.message));
-  const broker::MessageRef letter = make_letter(*source, taken.reason, *next.message, step_.now);
+  const broker::MessageRef dead_letter = build_dead_letter(*source, taken.reason, *next.message, step_.now);
   // The slot may have moved to another partition.
-  if (const QueueDefinition& current = broker::current_partition(catalog_, *queue, *letter); &current != queue) {
+  if (const QueueDefinition& current = broker::current_partition(catalog_, *queue, *dead_letter); &current != queue) {
     park(source, taken, current.ref.id, target.route);
     return true;
   }
   const bool has_claim = keeps_claim(*source, needs_confirm(*source, *next.message), *queue);
-  send({.source = source, .dead = taken, .has_claim = has_claim, .is_retry = true}, letter, *queue, target, commands);
+  send({.source = source, .dead = taken, .has_claim = has_claim, .is_retry = true}, dead_letter, *queue, target,
+       commands);
   return true;
 }
 

@@ -51,7 +51,7 @@ class DeadLetterPublisher {
   std::size_t in_flight_bytes() const { return in_flight_.total_bytes(); }
 
   // Publishes the dead letter to one target, or parks the message for it. Takes over one claim in flight.
-  void publish(const SourcePtr& source, const broker::DeadMessage& dead, const broker::MessageRef& letter,
+  void publish(const SourcePtr& source, const broker::DeadMessage& dead, const broker::MessageRef& dead_letter,
                bool needs_confirm, const broker::QueueDefinition& queue, Commands& commands);
 
   // When run() has work.
@@ -107,7 +107,7 @@ class DeadLetterPublisher {
   }
   Target& target_for(QueueId id, broker::RouteBasis route);
   void park(const SourcePtr& source, const broker::DeadMessage& dead, QueueId id, broker::RouteBasis route);
-  void send(Copy copy, const broker::MessageRef& letter, const broker::QueueDefinition& queue, Target& target,
+  void send(Copy copy, const broker::MessageRef& dead_letter, const broker::QueueDefinition& queue, Target& target,
             Commands& commands);
   void return_credit(Copy& copy);
   void on_ended(const ConfirmedPublisher::EndedPublishes& ended);

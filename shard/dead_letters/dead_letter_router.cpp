@@ -49,12 +49,12 @@ bool was_last_handled_by_client(const broker::Message& message) {
 }
 
 // Moves the targets at which the dead letter would close a cycle to the count of cycles.
-void remove_cycles(RoutedLetter& routed, const broker::Message& message, const std::string& source,
+void remove_cycles(RoutedDeadLetter& routed, const broker::Message& message, const std::string& source,
                    broker::DeathReason reason) {
   std::set<std::string> visited;
   if (reason != broker::DeathReason::rejected)
-    visited = was_last_handled_by_client(message) ? std::set{source} : broker::cycle_queues(*routed.letter);
-  const bool is_overlong = broker::has_overlong_history(*routed.letter);
+    visited = was_last_handled_by_client(message) ? std::set{source} : broker::cycle_queues(*routed.dead_letter);
+  const bool is_overlong = broker::has_overlong_history(*routed.dead_letter);
   routed.cycles = std::erase_if(routed.targets, [&](const QueueDefinition* target) {
     return is_overlong || (!target->is_delayed() && visited.contains(target->name));
   });
@@ -62,8 +62,8 @@ void remove_cycles(RoutedLetter& routed, const broker::Message& message, const s
 
 }  // namespace
 
-broker::MessageRef make_letter(const Source& source, broker::DeathReason reason, const broker::Message& message,
-                               const Now& now) {
+broker::MessageRef build_dead_letter(const Source& source, broker::DeathReason reason, const broker::Message& message,
+                                     const Now& now) {
   if (source.is_delayed) return broker::make_due(message).message;
   return broker::make_dead_letter(message, source.settings->queue_name, reason, source.settings->target, now.wall_s);
 }
@@ -79,21 +79,22 @@ const broker::Exchange* DeadLetterRouter::find_exchange(const Source& source) co
   return queue == nullptr ? nullptr : catalog_.find_exchange(source.vhost, queue->name);
 }
 
-std::optional<RoutedLetter> DeadLetterRouter::route(const Source& source, broker::DeathReason reason,
-                                                    const broker::Message& message, broker::ResumableRoute& progress,
-                                                    const Now& now, Rng& rng, WorkBudget& work) {
+std::optional<RoutedDeadLetter> DeadLetterRouter::route(const Source& source, broker::DeathReason reason,
+                                                        const broker::Message& message,
+                                                        broker::ResumableRoute& progress, const Now& now, Rng& rng,
+                                                        WorkBudget& work) {
   const broker::Exchange* exchange = find_exchange(source);
-  if (exchange == nullptr) return RoutedLetter();
+  if (exchange == nullptr) return RoutedDeadLetter();
   broker::DueMessage due = source.is_delayed
                                ? broker::make_due(message)
-                               : broker::DueMessage{make_letter(source, reason, message, now),
+                               : broker::DueMessage{build_dead_letter(source, reason, message, now),
                                                     broker::dead_letter_keys(message, source.settings->target)};
-  RoutedLetter routed{due.message};
+  RoutedDeadLetter routed{due.message};
   for (const QueueId id : due.only_to)
     if (const QueueDefinition* queue = catalog_.queue(id); queue != nullptr && queue->vhost == source.vhost)
-      routed.targets.push_back(&broker::current_partition(catalog_, *queue, *routed.letter));
+      routed.targets.push_back(&broker::current_partition(catalog_, *queue, *routed.dead_letter));
   if (!due.only_to.empty()) return routed;
-  const auto queues = progress.find(router_, *exchange, routed.letter, std::move(due.keys), rng, work);
+  const auto queues = progress.find(router_, *exchange, routed.dead_letter, std::move(due.keys), rng, work);
   if (!queues) return std::nullopt;
   // A route that took several steps may have queues that were deleted meanwhile.
   for (const QueueRef& ref : *queues)

@@ -15,14 +15,14 @@
 namespace warren::shard::dead_letters {
 
 // Returns what the targets receive for a dead or due message.
-broker::MessageRef make_letter(const Source& source, broker::DeathReason reason, const broker::Message& message,
-                               const Now& now);
+broker::MessageRef build_dead_letter(const Source& source, broker::DeathReason reason, const broker::Message& message,
+                                     const Now& now);
 
 // Whether the message must stay until its targets have confirmed it.
 bool needs_confirm(const Source& source, const broker::Message& message);
 
-struct RoutedLetter {
-  broker::MessageRef letter = {};  // null: the exchange does not exist
+struct RoutedDeadLetter {
+  broker::MessageRef dead_letter = {};  // null: the exchange does not exist
   std::vector<const broker::QueueDefinition*> targets = {};
   std::size_t cycles = 0;                  // further queues that match, but would close a cycle
   std::vector<ExchangeId> histories = {};  // exchanges that record the dead letter in their history
@@ -36,8 +36,9 @@ class DeadLetterRouter {
   // Null: the exchange does not exist.
   const broker::Exchange* find_exchange(const Source& source) const;
   // Returns nothing if `work` is spent first; a call with the same message and `progress` then continues.
-  std::optional<RoutedLetter> route(const Source& source, broker::DeathReason reason, const broker::Message& message,
-                                    broker::ResumableRoute& progress, const Now& now, Rng& rng, WorkBudget& work);
+  std::optional<RoutedDeadLetter> route(const Source& source, broker::DeathReason reason,
+                                        const broker::Message& message, broker::ResumableRoute& progress,
+                                        const Now& now, Rng& rng, WorkBudget& work);
   // Whether the queue must keep a message whose dead letter reaches no queue, and try again later. Requires: the
   // message needs a confirm.
   bool must_keep_unroutable(const Source& source, Instant now) const;

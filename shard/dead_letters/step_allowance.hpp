@@ -25,14 +25,14 @@ class StepAllowance {
 
   // Pays for one copy, and returns the memory that it needs until its confirm. Consecutive copies of a large body share
   // it, in the WAL too.
-  std::size_t pay_for_copy(const broker::Message& letter) {
-    const bool is_body_shared = letter.has_large_body();
-    const std::size_t copied_bytes = is_body_shared ? letter.head_bytes() : letter.footprint_bytes();
+  std::size_t pay_for_copy(const broker::Message& dead_letter) {
+    const bool is_body_shared = dead_letter.has_large_body();
+    const std::size_t copied_bytes = is_body_shared ? dead_letter.head_bytes() : dead_letter.footprint_bytes();
     spend(kCopyUnits + copied_bytes / kBytesPerUnit);
-    if (!is_body_shared || last_body_.lock() == letter.large_body()) return kCopyRecordBytes + copied_bytes;
-    last_body_ = letter.large_body();
-    if (first_body_bytes_ == 0) first_body_bytes_ = letter.body_bytes();
-    return kCopyRecordBytes + copied_bytes + letter.body_bytes();
+    if (!is_body_shared || last_body_.lock() == dead_letter.large_body()) return kCopyRecordBytes + copied_bytes;
+    last_body_ = dead_letter.large_body();
+    if (first_body_bytes_ == 0) first_body_bytes_ = dead_letter.body_bytes();
+    return kCopyRecordBytes + copied_bytes + dead_letter.body_bytes();
   }
   // The size of this step's first large body. If it used up the credit, the other dead letters with that body would
   // wait for later steps, and each would store its own copy.

@@ -121,7 +121,7 @@ bool Turns::take_turn(const SourcePtr& source, bool is_slow_turn, Rng& rng, cons
     return false;
   }
   broker::ResumableRoute progress;
-  if (std::optional<RoutedLetter> routed = route(*source, next.reason, *next.message, progress, rng)) {
+  if (std::optional<RoutedDeadLetter> routed = route(*source, next.reason, *next.message, progress, rng)) {
     source->is_slow = false;
     if (routed->targets.empty() || !retry_early(*source))
       publish(source, dead.take(), *next.message, *std::move(routed), effects);
@@ -154,17 +154,18 @@ void Turns::take_slow_turn(Rng& rng, const HostEffects& effects) {
 bool Turns::continue_route(SlowRoute& slow, Rng& rng, const HostEffects& effects) {
   Source& source = *slow.source;
   if (source.dead == nullptr) return true;
-  std::optional<RoutedLetter> routed = route(source, slow.dead.reason, *slow.message, slow.progress, rng);
+  std::optional<RoutedDeadLetter> routed = route(source, slow.dead.reason, *slow.message, slow.progress, rng);
   if (routed) publish(slow.source, slow.dead, *slow.message, *std::move(routed), effects);
   return routed.has_value();
 }
 
-std::optional<RoutedLetter> Turns::route(const Source& source, broker::DeathReason reason,
-                                         const broker::Message& message, broker::ResumableRoute& progress, Rng& rng) {
+std::optional<RoutedDeadLetter> Turns::route(const Source& source, broker::DeathReason reason,
+                                             const broker::Message& message, broker::ResumableRoute& progress,
+                                             Rng& rng) {
   const ServedQueue served(parts_.catalog, source.queue);
   WorkBudget work;
   work.refill(parts_.thresholds.route_units);
-  std::optional<RoutedLetter> routed =
+  std::optional<RoutedDeadLetter> routed =
       parts_.router.route(source, reason, message, progress, parts_.step.now, rng, work);
   const auto route_units = static_cast<std::uint64_t>(parts_.thresholds.route_units - work.units_left());
   parts_.step.allowance.spend(broker::dead_letter_units(message) + route_units);
@@ -172,9 +173,9 @@ std::optional<RoutedLetter> Turns::route(const Source& source, broker::DeathReas
 }
 
 void Turns::publish(const SourcePtr& source, broker::DeadMessage dead, const broker::Message& message,
-                    RoutedLetter routed, const HostEffects& effects) {
+                    RoutedDeadLetter routed, const HostEffects& effects) {
   parts_.changed.add(source);
-  for (const ExchangeId history : routed.histories) effects.history.push_back({history, routed.letter});
+  for (const ExchangeId history : routed.histories) effects.history.push_back({history, routed.dead_letter});
   const bool is_confirmed = needs_confirm(*source, message);
   // A cycle ends only when a dead letter returns to a queue in which it has died. Among n queues that takes n! of them.
   const bool may_multiply = !is_confirmed && message.traits().recent_deaths != 0 && routed.targets.size() > 1;
@@ -194,7 +195,7 @@ void Turns::publish(const SourcePtr& source, broker::DeadMessage dead, const bro
   dead.is_shared = routed.targets.size() > 1;
   source->dead->add_claims(dead.position, routed.targets.size() - 1);
   for (const broker::QueueDefinition* target : routed.targets)
-    parts_.publisher.publish(source, dead, routed.letter, is_confirmed, *target, effects.queue_commands);
+    parts_.publisher.publish(source, dead, routed.dead_letter, is_confirmed, *target, effects.queue_commands);
 }
 
 }  // namespace warren::shard::dead_letters

@@ -67,11 +67,11 @@ class Turns {
   void take_slow_turn(Rng& rng, const HostEffects& effects);
   // Returns whether the route has ended.
   bool continue_route(SlowRoute& slow, Rng& rng, const HostEffects& effects);
-  std::optional<RoutedLetter> route(const Source& source, broker::DeathReason reason, const broker::Message& message,
-                                    broker::ResumableRoute& progress, Rng& rng);
+  std::optional<RoutedDeadLetter> route(const Source& source, broker::DeathReason reason,
+                                        const broker::Message& message, broker::ResumableRoute& progress, Rng& rng);
   // Takes over the message's claim in flight.
-  void publish(const SourcePtr& source, broker::DeadMessage dead, const broker::Message& message, RoutedLetter routed,
-               const HostEffects& effects);
+  void publish(const SourcePtr& source, broker::DeadMessage dead, const broker::Message& message,
+               RoutedDeadLetter routed, const HostEffects& effects);
 
   Parts parts_;
   std::map<VhostId, Ring<SourcePtr>> sources_;  // that wait for a turn; no list is empty

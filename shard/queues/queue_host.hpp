@@ -211,7 +211,7 @@ class QueueHost {
   void mark_damaged(const broker::QueueDefinition& definition, HostEffects effects);
   // Takes the divergent messages out of this shard's queue or mirror. If there are any, the remaining contents become a
   // mirror; reconcile() must follow.
-  HeldMessages& set_aside(DivergentQueue queue, HostEffects effects);
+  HeldMessages& hold_divergent(DivergentQueue queue, HostEffects effects);
   DivergentMessages& divergent() { return divergent_; }
   const DivergentMessages& divergent() const { return divergent_; }
 

@@ -42,7 +42,7 @@ void QueueHost::mark_damaged(const broker::QueueDefinition& definition, HostEffe
   if (mirror::Mirror* mirror = mirrors_.find(definition.ref.id)) mirror->mark_damaged(effects.wal);
 }
 
-HeldMessages& QueueHost::set_aside(DivergentQueue queue, HostEffects effects) {
+HeldMessages& QueueHost::hold_divergent(DivergentQueue queue, HostEffects effects) {
   const broker::QueueDefinition& definition = queue.definition;
   const QueueId id = definition.ref.id;
   const broker::QueueSettings settings = hosted_settings(catalog_, storage_, definition, nullptr);

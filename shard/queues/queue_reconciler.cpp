@@ -37,7 +37,7 @@ void QueueReconciler::start(const RecoveredBodies& bodies, std::vector<broker::R
     if (queue.is_delayed() && settings_.storage.enabled) clocks_.add(id);
   }
   queues_.paging().bodies().restore(bodies);
-  for (DivergentQueue& queue : divergent) replay_.add(set_aside(std::move(queue), recovered, now), now, effects);
+  for (DivergentQueue& queue : divergent) replay_.add(hold_divergent(std::move(queue), recovered, now), now, effects);
   for (broker::RecoveredQueue& queue : recovered) {
     const broker::QueueDefinition* definition = catalog_.queue(queue.meta.queue);
     const QueueId id = queue.meta.queue;
@@ -140,18 +140,18 @@ void QueueReconciler::drop(QueueId id, HostEffects effects) {
 
 // ---- another generation ----
 
-void QueueReconciler::set_aside(std::vector<DivergentQueue> divergent, const Now& now, HostEffects effects) {
+void QueueReconciler::hold_divergent(std::vector<DivergentQueue> divergent, const Now& now, HostEffects effects) {
   for (DivergentQueue& queue : divergent) {
     const std::optional<broker::ReplicaState> state = queues_.replica_state(queue.definition.ref.id);
     const bool is_version_void = state && has_divergent_version(queue, *state);
     if (is_version_void) queues_.mark_damaged(queue.definition, effects);
-    replay_.add(queues_.set_aside(std::move(queue), effects), now, effects);
+    replay_.add(queues_.hold_divergent(std::move(queue), effects), now, effects);
   }
 }
 
 // Takes the divergent messages out of the recovered contents of their queue.
-HeldMessages& QueueReconciler::set_aside(DivergentQueue queue, std::vector<broker::RecoveredQueue>& recovered,
-                                         const Now& now) {
+HeldMessages& QueueReconciler::hold_divergent(DivergentQueue queue, std::vector<broker::RecoveredQueue>& recovered,
+                                              const Now& now) {
   const QueueId id = queue.definition.ref.id;
   const auto found = std::ranges::lower_bound(recovered, id, {}, [](const auto& one) { return one.meta.queue; });
   broker::RecoveredQueue divergent;

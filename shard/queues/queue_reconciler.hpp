@@ -39,7 +39,7 @@ class QueueReconciler {
              std::vector<DivergentQueue> divergent, const Now& now, HostEffects effects);
   // Takes the divergent messages out of their queues. Call right after a snapshot has replaced the catalog, before the
   // queues are reconciled with the new catalog. Requires: start() was called.
-  void set_aside(std::vector<DivergentQueue> divergent, const Now& now, HostEffects effects);
+  void hold_divergent(std::vector<DivergentQueue> divergent, const Now& now, HostEffects effects);
 
   void execute(const ReconcileQueue& action, const Now& now, HostEffects effects) {
     reconcile(action.queue, now, effects);
@@ -86,7 +86,7 @@ class QueueReconciler {
   std::vector<QueueId> defined_queues() const;
   // Makes this shard the owner or a mirror of the queue, or drops the queue, as the catalog says.
   void reconcile(QueueId id, const Now& now, HostEffects effects);
-  HeldMessages& set_aside(DivergentQueue queue, std::vector<broker::RecoveredQueue>& recovered, const Now& now);
+  HeldMessages& hold_divergent(DivergentQueue queue, std::vector<broker::RecoveredQueue>& recovered, const Now& now);
   // Loads a recovered replica into this shard's queue or mirror, or drops the replica if it is no longer needed.
   // Requires: the catalog assigns the queue to this shard.
   void restore(broker::RecoveredQueue recovered, const Now& now, HostEffects effects);

@@ -30,7 +30,7 @@ void ask_backend(MethodContext& ctx, const Access& wanted, ChannelRef waiting) {
 }
 
 // Unknown: the channel waits for the answer.
-Verdict recall_or_ask(MethodContext& ctx, const Access& wanted) {
+Verdict cached_or_ask(MethodContext& ctx, const Access& wanted) {
   using Found = access::RememberedGrants::Found;
   if (const BackendAnswers* answers = ctx.channel.backend_answers.get())
     if (const auto answer = answers->find(wanted); answer != answers->end()) return answer->second;
@@ -51,7 +51,7 @@ Access access_to(const SessionState& session, Resource resource, Permission righ
 
 Verdict decide(MethodContext& ctx, const Access& wanted) {
   const Verdict verdict = ctx.session.rights.check(ctx.step.catalog, wanted);
-  return verdict == Verdict::unknown ? recall_or_ask(ctx, wanted) : verdict;
+  return verdict == Verdict::unknown ? cached_or_ask(ctx, wanted) : verdict;
 }
 
 MethodError refusal_of(const Access& wanted, const SessionState& session) {

@@ -77,8 +77,8 @@ std::string text_of(const Table& table, std::string_view name) {
 }  // namespace
 
 TEST_CASE("8.6/247 an x-death entry has these fields, of these types, in this order") {
-  const MessageRef letter = make_dead_letter(*plain_message(), "q", DeathReason::rejected, kKeepRoutingKey, 1234);
-  const Table all = headers(*letter);
+  const MessageRef dead_letter = make_dead_letter(*plain_message(), "q", DeathReason::rejected, kKeepRoutingKey, 1234);
+  const Table all = headers(*dead_letter);
   REQUIRE(death_count(all) == 1);
   const Table& one = death_entry(all, 0);
   std::string names;
@@ -98,15 +98,15 @@ TEST_CASE("a dead letter has the target's exchange, and the body and other prope
   properties.content_type = "text/plain";
   properties.delivery_mode = 2;
   properties.priority = 7;
-  const MessageRef letter = make_dead_letter(*message_with(properties, {.priority = 7, .persistent = true}), "q",
-                                             DeathReason::rejected, kKeepRoutingKey, 1);
-  CHECK(letter->exchange() == "dlx");
-  CHECK(letter->routing_key() == "key");
-  CHECK(letter->body() == "body");
-  CHECK(letter->traits().priority == 7);
-  CHECK(letter->traits().persistent);
-  CHECK(letter->traits().dead_lettered);
-  const auto decoded = amqp::decode_properties(letter->properties());
+  const MessageRef dead_letter = make_dead_letter(*message_with(properties, {.priority = 7, .persistent = true}), "q",
+                                                  DeathReason::rejected, kKeepRoutingKey, 1);
+  CHECK(dead_letter->exchange() == "dlx");
+  CHECK(dead_letter->routing_key() == "key");
+  CHECK(dead_letter->body() == "body");
+  CHECK(dead_letter->traits().priority == 7);
+  CHECK(dead_letter->traits().persistent);
+  CHECK(dead_letter->traits().dead_lettered);
+  const auto decoded = amqp::decode_properties(dead_letter->properties());
   CHECK(decoded->content_type == "text/plain");
   CHECK(decoded->delivery_mode == 2);
   CHECK(decoded->priority == 7);
@@ -115,11 +115,11 @@ TEST_CASE("a dead letter has the target's exchange, and the body and other prope
 TEST_CASE("8.6/248 the expiration is removed and kept in the x-death entry") {
   amqp::Properties properties;
   properties.expiration = "007";
-  const MessageRef letter =
+  const MessageRef dead_letter =
       make_dead_letter(*message_with(properties, {.expiration_ms = 7}), "q", DeathReason::expired, kKeepRoutingKey, 1);
-  CHECK_FALSE(amqp::decode_properties(letter->properties())->expiration);
-  CHECK(letter->traits().expiration_ms == MessageTraits::kNoExpiration);
-  const Table all = headers(*letter);
+  CHECK_FALSE(amqp::decode_properties(dead_letter->properties())->expiration);
+  CHECK(dead_letter->traits().expiration_ms == MessageTraits::kNoExpiration);
+  const Table all = headers(*dead_letter);
   CHECK(death_entry(all, 0).entries.front().first == "original-expiration");
   CHECK(text_of(death_entry(all, 0), "original-expiration") == "7");
 }
@@ -153,8 +153,8 @@ TEST_CASE("8.6/251 without a key of the target, a dead letter has the keys of th
   const MessageRef message = with_headers(Table{{{"CC", texts({"c1", "c2"})}, {"BCC", texts({"b"})}}});
   CHECK(dead_letter_keys(*message, kKeepRoutingKey) == std::vector<std::string>{"key", "c1", "c2", "b"});
   CHECK(dead_letter_keys(*message, {"dlx", "own"}) == std::vector<std::string>{"own"});
-  const MessageRef letter = make_dead_letter(*message, "q", DeathReason::rejected, kKeepRoutingKey, 1);
-  CHECK(*death_entry(headers(*letter), 0).find("routing-keys") == Value(texts({"key", "c1", "c2"})));
+  const MessageRef dead_letter = make_dead_letter(*message, "q", DeathReason::rejected, kKeepRoutingKey, 1);
+  CHECK(*death_entry(headers(*dead_letter), 0).find("routing-keys") == Value(texts({"key", "c1", "c2"})));
   CHECK(dead_letter_keys(*plain_message(), {"dlx", ""}) == std::vector<std::string>{""});
 }
 
@@ -254,9 +254,9 @@ TEST_CASE("deaths from before a client's publish make no cycle, but their counts
 
 TEST_CASE("target names that are too long for a message are truncated") {
   const DeadLetterTarget target{std::string(300, 'x'), std::string(300, 'k')};
-  const MessageRef letter = make_dead_letter(*plain_message(), "q", DeathReason::rejected, target, 1);
-  CHECK(letter->exchange().size() == 255);
-  CHECK(letter->routing_key().size() == 255);
+  const MessageRef dead_letter = make_dead_letter(*plain_message(), "q", DeathReason::rejected, target, 1);
+  CHECK(dead_letter->exchange().size() == 255);
+  CHECK(dead_letter->routing_key().size() == 255);
 }
 
 TEST_CASE("a long CC header keeps routing the message, but x-death lists only its beginning") {

@@ -99,7 +99,7 @@ TEST_CASE("a corrupt value is not returned, and can be set aside") {
   REQUIRE(bodies.flush().ok());
   folder.bytes("bodies")[700] ^= 1;
   CHECK(read(bodies, value) == "(corrupt)");
-  CHECK(bodies.set_aside(value).message ==
+  CHECK(bodies.quarantine(value).message ==
         "5000 bytes at offset 0 of the store's file bodies are corrupt; copied to damaged-bodies-0");
   CHECK(folder.bytes("damaged-bodies-0") == folder.bytes("bodies").substr(0, 5'000));
   folder.bytes("bodies").resize(4'999);

@@ -6,7 +6,7 @@
 
 #include "tests/persist/memory_folder.hpp"
 
-namespace warren::set_aside_test {
+namespace warren::quarantine_test {
 
 using namespace warren::persist;
 
@@ -43,4 +43,4 @@ TEST_CASE("a failed copy leaves no file and reports the error") {
   }
 }
 
-}  // namespace warren::set_aside_test
+}  // namespace warren::quarantine_test

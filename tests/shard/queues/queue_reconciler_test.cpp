@@ -95,7 +95,7 @@ TEST_CASE_FIXTURE(ReconcilerFixture, "divergent messages outlast their queue, wh
   run(queue, broker::Consume{broker::testing::kConsumerSession, broker::testing::kChannel, {}, {}, {}});
   const DivergentQueue divergent{.vhost = "/", .definition = *catalog.queue(queue), .is_new = true};
   apply(broker::DeleteQueue{queue});
-  reconciler.set_aside({divergent}, now, effects);
+  reconciler.hold_divergent({divergent}, now, effects);
   CHECK(std::holds_alternative<broker::ConsumerCancelled>(session_events.back().event));
   CHECK_FALSE(execute(DropQueue{queue}, queue));
   CHECK(host.divergent().count() == 1);
@@ -108,7 +108,7 @@ TEST_CASE_FIXTURE(ReconcilerFixture, "a former owner keeps divergent messages ev
   execute(ReconcileQueue{queue}, queue);
   SUBCASE("the successor may not know") {}
   SUBCASE("the successor replicates") { receive(queue, mirror::StartReplication{1}); }
-  reconciler.set_aside({{.vhost = "/", .definition = *catalog.queue(queue), .is_new = true}}, now, effects);
+  reconciler.hold_divergent({{.vhost = "/", .definition = *catalog.queue(queue), .is_new = true}}, now, effects);
   CHECK(host.divergent().count() == 1);
 }
 
