@@ -28,7 +28,7 @@ nghttp2 = dependency('libnghttp2')
 zlib = dependency('zlib')
 libzip = dependency('libzip')
 libyaml = dependency('yaml-0.1')
-# Only the headers: a node loads the library if it needs it (logins/shared_library.hpp).
+# Only the headers: a node loads the library if it needs it (auth/shared_library.hpp).
 jose = dependency('jose', version: '>=11').partial_dependency(compile_args: true, includes: true)
 # The library is loaded at run time, and only by a node that uses LDAP.
 cpp.has_header('openldap.h', required: true)
@@ -101,7 +101,7 @@ subdir('amqp')
 subdir('broker')
 subdir('cluster')
 subdir('mirror')
-subdir('logins')
+subdir('auth')
 subdir('registry')
 subdir('registry/nacos')
 subdir('shovel')
@@ -111,7 +111,7 @@ subdir('shard')
 subdir('server')
 subdir('tools')
 
-# The programs are defined here, so that they are built into the top of the build folder.
+# The programs are defined here, so that they are built into the top of the build directory.
 # The linker keeps the first copy of an inline function, so the fully optimised libraries come first.
 warren = executable('warren', server_main, dependencies: server_dep, install: true,
   link_whole: [amqp_lib, broker_lib, shard_lib, mirror_lib, server_lib, persist_lib, base_lib, catalog_lib])

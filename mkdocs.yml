@@ -20,7 +20,7 @@ markdown_extensions:
   - pymdownx.superfences
   - toc: {permalink: true, toc_depth: 3}
 
-# An entry that ends with a slash stands for all pages of that folder.
+# An entry that ends with a slash stands for all pages of that directory.
 nav:
   - Home: index.md  # docs/home.md
   - Tutorials:

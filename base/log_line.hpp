@@ -33,7 +33,7 @@ enum class LastingFault : std::uint8_t {
   none,
   data_damaged,
   replicas_lost,
-  data_folder_temporary,
+  data_directory_temporary,
   index_repaired,
   listener_failed,
   import_failed,

@@ -14,9 +14,9 @@
 
 namespace warren::mirror {
 
-using broker::Level;
 using broker::PositionRange;
 using broker::PositionSet;
+using broker::Priority;
 using broker::QueuedMessage;
 using broker::StoredMessage;
 
@@ -36,7 +36,9 @@ constexpr std::size_t kReportedRangesMax = 1 << 20;
 
 // The last position of a chunk; 0 if it no longer exists.
 Position last_position_of(const broker::ChunkIndex& chunks, const broker::ChunkRequest& load) {
-  return chunks.live_count(load.level, load.first) == 0 ? 0 : chunks.meta({load.queue.id, load.level, load.first}).last;
+  return chunks.live_count(load.priority, load.first) == 0
+             ? 0
+             : chunks.meta({load.queue.id, load.priority, load.first}).last;
 }
 
 // Encodes the state that a mirror needs beside the messages, and has missed the changes of: the positions up to which
@@ -47,8 +49,8 @@ broker::PeerRecordsRef encode_state(const broker::QueueMessages& queue, const No
   const std::vector<Position>& marks = meta.delivered;
   broker::WalRecordWriter writer;
   writer.begin({});
-  for (std::size_t level = 0; level < marks.size(); ++level)
-    if (marks[level] != 0) writer.delivered(queue.ref().id, static_cast<Level>(level), marks[level]);
+  for (std::size_t priority = 0; priority < marks.size(); ++priority)
+    if (marks[priority] != 0) writer.delivered(queue.ref().id, static_cast<Priority>(priority), marks[priority]);
   if (meta.offsets) {
     ByteBuffer encoded;
     meta.offsets->encode(encoded);
@@ -138,7 +140,7 @@ void Replicator::catch_up(MirrorProgress& progress, const broker::QueueMessages&
     // A message may be paged out to a chunk that the search has already passed, and is then found neither in the later
     // chunks nor in memory. Catch-up therefore ends only after a search that began at the first chunk and found nothing
     // in either place.
-    const bool looks_at_all = progress.next_chunk == std::pair<Level, Position>{};
+    const bool looks_at_all = progress.next_chunk == std::pair<Priority, Position>{};
     if (read_next_chunk(progress, queue, effects)) return;
     // Collected messages block a part of the budget until they are sent, so that must not take long.
     std::size_t bytes_max = std::min(kCollectedBytesMax, effects.catch_up_budget.read_bytes_max());
@@ -247,7 +249,7 @@ void Replicator::send_catch_up(MirrorProgress& progress, broker::PeerRecordsRef 
 bool Replicator::read_next_chunk(MirrorProgress& progress, const broker::QueueMessages& queue,
                                  ReplicatorEffects& effects) {
   const broker::ChunkIndex* chunks = queue.chunks();
-  const auto has_missing = [&](Level, Position first, const broker::ChunkIndex::Chunk& chunk) {
+  const auto has_missing = [&](Priority, Position first, const broker::ChunkIndex::Chunk& chunk) {
     if (!chunk.stored || !progress.missing.intersects(first, chunk.last)) return false;
     for (Position position = first; position <= chunk.last; ++position)
       if (!chunk.removed.test(position - first) && progress.missing.contains(position)) {
@@ -256,7 +258,7 @@ bool Replicator::read_next_chunk(MirrorProgress& progress, const broker::QueueMe
       }
     return false;
   };
-  const std::pair<Level, Position> from = std::exchange(progress.next_chunk, {});
+  const std::pair<Priority, Position> from = std::exchange(progress.next_chunk, {});
   if (chunks != nullptr && !progress.missing.empty()) progress.loading = chunks->find_from(from, has_missing);
   if (!progress.loading) return false;
   progress.next_chunk = {progress.loading->first, progress.loading->second + 1};
@@ -269,19 +271,20 @@ std::optional<std::uint32_t> Replicator::on_chunk_loaded(const broker::ChunkRequ
                                                          const std::vector<StoredMessage>& messages,
                                                          const broker::QueueMessages& queue) {
   MirrorProgress* progress = find(std::get<broker::ForCatchUp>(load.purpose).mirror);
-  if (progress == nullptr || progress->loading != std::pair(load.level, load.first)) return std::nullopt;
+  if (progress == nullptr || progress->loading != std::pair(load.priority, load.first)) return std::nullopt;
   progress->loading.reset();
   if (progress->state != MirrorProgress::State::catching_up) return std::nullopt;
   const broker::ChunkIndex* chunks = queue.chunks();
   for (const StoredMessage& one : messages | std::views::reverse)
-    if (chunks != nullptr && chunks->find_holding(load.level, one.position) && progress->missing.contains(one.position))
+    if (chunks != nullptr && chunks->find_holding(load.priority, one.position) &&
+        progress->missing.contains(one.position))
       progress->collected.push_back(one);
   // The index lists these messages but the read did not return them, so they are corrupt. They are given up, or the
   // catch-up would read the same chunk for ever.
   std::vector<PositionRange> lost;
   const Position last = chunks == nullptr ? 0 : last_position_of(*chunks, load);
   for (Position position = load.first; position <= last; ++position) {
-    if (chunks->find_holding(load.level, position) && progress->missing.contains(position) &&
+    if (chunks->find_holding(load.priority, position) && progress->missing.contains(position) &&
         !std::ranges::binary_search(messages, position, {}, &StoredMessage::position))
       lost.push_back({position, position});
   }

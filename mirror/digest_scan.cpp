@@ -10,8 +10,8 @@
 namespace warren::mirror {
 
 using broker::ChunkIndex;
-using broker::Level;
 using broker::PositionRange;
+using broker::Priority;
 using broker::StoredMessage;
 
 namespace {
@@ -67,15 +67,15 @@ bool DigestScan::needs_chunk(Position first, const ChunkIndex::Chunk& chunk) con
 }
 
 std::optional<DigestScan::ChunkStart> DigestScan::next_chunk(const ChunkIndex* chunks,
-                                                             const std::function<bool(Level, Position)>& wanted) {
-  for (; chunks != nullptr && level_ < levels_ && digests_.size() < kDigestsMax; ++level_, next_chunk_ = 0) {
-    const auto level = static_cast<Level>(level_);
-    if (next_chunk_ == 0) next_chunk_ = chunks->find_spanning(level, request_.first).value_or(request_.first);
+                                                             const std::function<bool(Priority, Position)>& wanted) {
+  for (; chunks != nullptr && priority_ < levels_ && digests_.size() < kDigestsMax; ++priority_, next_chunk_ = 0) {
+    const auto priority = static_cast<Priority>(priority_);
+    if (next_chunk_ == 0) next_chunk_ = chunks->find_spanning(priority, request_.first).value_or(request_.first);
     bool beyond = false;
     const auto found =
-        chunks->find_from({level, next_chunk_}, [&](Level at, Position first, const ChunkIndex::Chunk& chunk) {
-          beyond = at != level || first > request_.last;
-          return beyond || (chunk.stored && wanted(level, first) && needs_chunk(first, chunk));
+        chunks->find_from({priority, next_chunk_}, [&](Priority at, Position first, const ChunkIndex::Chunk& chunk) {
+          beyond = at != priority || first > request_.last;
+          return beyond || (chunk.stored && wanted(priority, first) && needs_chunk(first, chunk));
         });
     if (!found || beyond) continue;
     next_chunk_ = found->second + 1;
@@ -87,12 +87,12 @@ std::optional<DigestScan::ChunkStart> DigestScan::next_chunk(const ChunkIndex* c
 
 bool DigestScan::on_chunk_loaded(const broker::ChunkRequest& load, const std::vector<StoredMessage>& messages,
                                  const ChunkIndex* chunks) {
-  if (loading_ != ChunkStart{load.level, load.first}) return false;
+  if (loading_ != ChunkStart{load.priority, load.first}) return false;
   loading_.reset();
   std::vector<MessageDigest> digests;
-  const Position last = chunks == nullptr ? 0 : std::min(request_.last, chunks->last_of(load.level, load.first));
+  const Position last = chunks == nullptr ? 0 : std::min(request_.last, chunks->last_of(load.priority, load.first));
   for (Position position = std::max(request_.first, load.first); position <= last; ++position) {
-    if (has_digest(position) || chunks->find_holding(load.level, position) != load.first) continue;
+    if (has_digest(position) || chunks->find_holding(load.priority, position) != load.first) continue;
     if (digests_.size() + digests.size() >= kDigestsMax) break;
     const auto found = std::ranges::lower_bound(messages, position, {}, &StoredMessage::position);
     const bool was_read = found != messages.end() && found->position == position;
@@ -132,7 +132,7 @@ DigestScan start_digest(const DigestRequest& wanted, const Mirror& mirror) {
 
 bool continue_digest(DigestScan& scan, const Mirror& mirror, std::vector<broker::ChunkRequest>& loads,
                      std::vector<ReplicationMessage>& replies) {
-  const auto wanted = [&](Level level, Position first) { return !mirror.is_stale_chunk(level, first); };
+  const auto wanted = [&](Priority priority, Position first) { return !mirror.is_stale_chunk(priority, first); };
   if (const auto chunk = scan.next_chunk(mirror.chunks(), wanted)) {
     loads.push_back({mirror.ref(), chunk->first, chunk->second, broker::ForDigest{}});
     return false;

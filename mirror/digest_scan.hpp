@@ -27,7 +27,7 @@ std::uint64_t digest_of(const broker::Message& message);
 // read.
 class DigestScan {
  public:
-  using ChunkStart = std::pair<broker::Level, Position>;
+  using ChunkStart = std::pair<broker::Priority, Position>;
 
   DigestScan(const DigestRequest& wanted, std::size_t levels) : request_(wanted), levels_(levels) {}
 
@@ -37,7 +37,7 @@ class DigestScan {
   // Returns the next stored chunk to read for which wanted(level, first) is true; none: the scan is complete. `chunks`
   // may be null.
   std::optional<ChunkStart> next_chunk(const broker::ChunkIndex* chunks,
-                                       const std::function<bool(broker::Level, Position)>& wanted);
+                                       const std::function<bool(broker::Priority, Position)>& wanted);
   // Digests the messages of a chunk that was read from disk. Those that `chunks` lists but `messages` lacks get
   // kUnreadableDigest. Returns false if the scan did not request this chunk.
   bool on_chunk_loaded(const broker::ChunkRequest& load, const std::vector<broker::StoredMessage>& messages,
@@ -58,8 +58,8 @@ class DigestScan {
   std::size_t levels_;
   std::vector<MessageDigest> digests_;  // ascending
   std::size_t bytes_ = 0;
-  std::size_t level_ = 0;    // the priority level being scanned; lower levels are done
-  Position next_chunk_ = 0;  // where the scan of level_ continues; earlier chunks are done
+  std::size_t priority_ = 0;  // the priority level being scanned; lower levels are done
+  Position next_chunk_ = 0;   // where the scan of priority_ continues; earlier chunks are done
   std::optional<ChunkStart> loading_;
 };
 

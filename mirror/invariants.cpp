@@ -107,9 +107,9 @@ void Mirror::check_invariants() const {
   for (const auto& [position, queued] : messages_) {
     counted.add(*queued.message);
     if (!has_chunks) continue;
-    const broker::Level level = level_of(queued);
-    const std::optional<Position> chunk = index->find_holding(level, position);
-    WARREN_CHECK(!chunk || !index->is_stored(level, *chunk) || is_stale_chunk(level, *chunk),
+    const broker::Priority priority = priority_of(queued);
+    const std::optional<Position> chunk = index->find_holding(priority, position);
+    WARREN_CHECK(!chunk || !index->is_stored(priority, *chunk) || is_stale_chunk(priority, *chunk),
                  "a message leaves memory when its chunk is stored");
   }
   WARREN_CHECK(counted == in_memory_, "a mirror counts the memory of its messages");

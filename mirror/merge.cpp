@@ -118,13 +118,16 @@ void Merge::begin_batch() {
 void Merge::want_replaced_chunks(const broker::QueueMessages& messages) {
   const broker::ChunkIndex* chunks = messages.chunks();
   if (chunks == nullptr) return;
-  std::set<std::pair<broker::Level, Position>> replaced;
+  std::set<std::pair<broker::Priority, Position>> replaced;
   for (const auto& [position, queued] : found_) {
-    const broker::Level level = broker::level_of(*queued.message, messages.levels());
-    if (const std::optional<Position> chunk = chunks->find_spanning(level, position)) replaced.emplace(level, *chunk);
+    const broker::Priority priority = broker::priority_of(*queued.message, messages.levels());
+    if (const std::optional<Position> chunk = chunks->find_spanning(priority, position))
+      replaced.emplace(priority, *chunk);
   }
   std::vector<broker::PositionRange> ranges = wanted_.ranges();
-  const auto is_replaced = [&](broker::Level level, Position first) { return replaced.contains({level, first}); };
+  const auto is_replaced = [&](broker::Priority priority, Position first) {
+    return replaced.contains({priority, first});
+  };
   if (!replaced.empty()) broker::append_live_positions(*chunks, is_replaced, ranges);
   broker::PositionSet wanted = broker::PositionSet::from_ranges(std::move(ranges));
   if (wanted.count() == wanted_.count()) return;

@@ -9,8 +9,8 @@
 
 namespace warren::mirror {
 
-using broker::Level;
 using broker::PositionRange;
+using broker::Priority;
 using broker::QueuedMessage;
 
 namespace {
@@ -22,18 +22,18 @@ constexpr std::size_t kDeferredBytesMax = 16 << 20;
 constexpr std::size_t kBacklogChunksMin = 16;
 
 // Returns the chunks that are not stale yet, and mark a message of these batches as removed.
-std::set<std::pair<Level, Position>> find_conflicts(const Mirror& mirror, std::size_t levels,
-                                                    const std::vector<broker::PeerRecordsRef>& batches) {
-  std::set<std::pair<Level, Position>> conflicts;
+std::set<std::pair<Priority, Position>> find_conflicts(const Mirror& mirror, std::size_t levels,
+                                                       const std::vector<broker::PeerRecordsRef>& batches) {
+  std::set<std::pair<Priority, Position>> conflicts;
   for (const auto& records : batches) {
     if (records == nullptr) continue;
     broker::WalRecordReader reader(*records);
     while (const broker::WalRecord* record = reader.next()) {
       if (!record->has_message()) continue;
-      const Level level = broker::level_of(*record->message.build(), levels);
-      const auto chunk = mirror.chunks()->find_spanning(level, record->first);
-      if (chunk && !mirror.is_stale_chunk(level, *chunk) && !mirror.chunks()->find_holding(level, record->first))
-        conflicts.emplace(level, *chunk);
+      const Priority priority = broker::priority_of(*record->message.build(), levels);
+      const auto chunk = mirror.chunks()->find_spanning(priority, record->first);
+      if (chunk && !mirror.is_stale_chunk(priority, *chunk) && !mirror.chunks()->find_holding(priority, record->first))
+        conflicts.emplace(priority, *chunk);
     }
   }
   return conflicts;
@@ -63,13 +63,14 @@ broker::QueueContents Mirror::take_contents() {
   contents.arrivals = std::exchange(arrivals_, {});
   contents.messages.reserve(messages_.size());
   for (auto& [position, queued] : messages_) {
-    const Level level = level_of(queued);
-    const auto chunk = storage_ == nullptr ? std::nullopt : storage_->chunks().find_spanning(level, position);
+    const Priority priority = priority_of(queued);
+    const auto chunk = storage_ == nullptr ? std::nullopt : storage_->chunks().find_spanning(priority, position);
     // A stored chunk has its messages already, so a second copy in memory is left out. So is a message that a stale
     // chunk marks as removed: the chunk stays with the contents, and cannot take it back.
-    if (chunk && (storage_->chunks().is_stored(level, *chunk) || !storage_->chunks().find_holding(level, position)))
+    if (chunk &&
+        (storage_->chunks().is_stored(priority, *chunk) || !storage_->chunks().find_holding(priority, position)))
       continue;
-    if (storage_ != nullptr && storage_->was_delivered(level, position)) queued.redelivered = 1;
+    if (storage_ != nullptr && storage_->was_delivered(priority, position)) queued.redelivered = 1;
     contents.messages.push_back(std::move(queued));
   }
   stale_chunks_.clear();
@@ -228,7 +229,7 @@ bool Mirror::apply(const broker::PeerRecords& records, const Now& now, MirrorEff
         storage().on_counted({record->first, record->last, record->count}, durable_);
         break;
       case broker::RecordTag::delivered:
-        if (record->level < levels_) storage().on_delivered(record->level, record->last, durable_);
+        if (record->priority < levels_) storage().on_delivered(record->priority, record->last, durable_);
         break;
       case broker::RecordTag::senders:
         // During a catch-up that is applied batch by batch, the owner's table would claim messages that are still
@@ -269,17 +270,17 @@ bool Mirror::enqueue(const broker::WalRecord& record, const Now& now, MirrorEffe
   // The disk can have a position only once, and a divergent message still occupies this one. Replication fails and
   // restarts until that message is republished.
   if (effects.reserved != nullptr && effects.reserved->contains(position)) return false;
-  const Level level = broker::level_of(*message, levels_);
+  const Priority priority = broker::priority_of(*message, levels_);
   const bool is_timed = position >= next_position_ && storage().offsets() == nullptr;
   if (is_timed && arrivals_.needs_mark(now)) mark_arrival(position, now);
   next_position_ = std::max(next_position_, position + 1);
-  const auto chunk = storage().chunks().find_spanning(level, position);
-  const bool stale = chunk && stale_chunks_.contains({level, *chunk});
+  const auto chunk = storage().chunks().find_spanning(priority, position);
+  const bool stale = chunk && stale_chunks_.contains({priority, *chunk});
   if (chunk && !stale) {
-    if (storage().chunks().find_holding(level, position)) return true;
+    if (storage().chunks().find_holding(priority, position)) return true;
     // The chunk marks the message as removed (acked here, or transient and lost in a restart), but the owner has it. A
     // chunk cannot take a message back, so the whole chunk must be sent again.
-    mark_stale({level, *chunk});
+    mark_stale({priority, *chunk});
     return false;
   }
   QueuedMessage queued{message, position, 0, to_instant(record.deadline, broker::time_left_at(now))};
@@ -320,8 +321,8 @@ bool Mirror::add_keys(std::string_view encoded, const Now& now, MirrorEffects& e
 void Mirror::mark_arrival(Position position, const Now& now) {
   arrivals_.add({position, now.wall_s});
   Position oldest = messages_.empty() ? position : messages_.begin()->first;
-  for (std::size_t level = 0; !storage().chunks().empty() && level < levels_; ++level)
-    oldest = std::min(oldest, storage().chunks().next_first(static_cast<Level>(level), 0).value_or(oldest));
+  for (std::size_t priority = 0; !storage().chunks().empty() && priority < levels_; ++priority)
+    oldest = std::min(oldest, storage().chunks().next_first(static_cast<Priority>(priority), 0).value_or(oldest));
   arrivals_.forget_below(oldest);
 }
 
@@ -330,8 +331,8 @@ void Mirror::mark_arrival(Position position, const Now& now) {
 // doubling, 1,000 such chunks take about ten restarts.
 void Mirror::mark_stale(const ChunkStart& chunk) {
   const broker::ChunkIndex& chunks = storage().chunks();
-  const auto lacks_some = [&](Level level, Position first, const broker::ChunkIndex::Chunk& one) {
-    return one.live < one.last - first + 1 && !stale_chunks_.contains({level, first});
+  const auto lacks_some = [&](Priority priority, Position first, const broker::ChunkIndex::Chunk& one) {
+    return one.live < one.last - first + 1 && !stale_chunks_.contains({priority, first});
   };
   std::size_t more = stale_chunks_.size();
   stale_chunks_.emplace(chunk, chunks.last_of(chunk.first, chunk.second));
@@ -344,14 +345,14 @@ void Mirror::mark_stale(const ChunkStart& chunk) {
 
 void Mirror::remove_message(MessageMap::iterator at) {
   in_memory_.remove(*at->second.message);
-  storage().on_removed(level_of(at->second), at->first, durable_);
+  storage().on_removed(priority_of(at->second), at->first, durable_);
   messages_.erase(at);
 }
 
 void Mirror::remove_range(Position first, Position last, const Now& now, MirrorEffects& effects) {
   for (auto at = messages_.lower_bound(first); at != messages_.end() && at->first <= last;) remove_message(at++);
-  for (std::size_t level = 0; level < levels_; ++level)
-    storage().on_range_removed(static_cast<Level>(level), first, last, durable_);
+  for (std::size_t priority = 0; priority < levels_; ++priority)
+    storage().on_range_removed(static_cast<Priority>(priority), first, last, durable_);
   if (broker::DeliveryCounts* counts = storage().delivery_counts()) counts->erase(first, last);
   // A chunk disappears with its last message. Messages that replace those of a stale chunk must be in the WAL by then.
   if (!stale_chunks_.empty())
@@ -368,12 +369,12 @@ void Mirror::discard(const broker::PositionSet& positions, const Now& now, Mirro
 void Mirror::merge(std::vector<QueuedMessage> messages, const Now& now, MirrorEffects& effects) {
   for (QueuedMessage& queued : messages) {
     const Position position = queued.position;
-    const Level level = level_of(queued);
-    if (const auto chunk = storage().chunks().find_spanning(level, position))
-      stale_chunks_.emplace(ChunkStart{level, *chunk}, storage().chunks().last_of(level, *chunk));
+    const Priority priority = priority_of(queued);
+    if (const auto chunk = storage().chunks().find_spanning(priority, position))
+      stale_chunks_.emplace(ChunkStart{priority, *chunk}, storage().chunks().last_of(priority, *chunk));
     else if (durable_ && queued.message->traits().persistent)
       effects.wal.enqueue(ref_.id, position, queued.message, to_wall(queued.deadline, stored_time(now)));
-    if (queued.redelivered != 0) storage().on_delivered(level, position, durable_);
+    if (queued.redelivered != 0) storage().on_delivered(priority, position, durable_);
     next_position_ = std::max(next_position_, position + 1);
     const auto [entry, is_new] = messages_.try_emplace(position, std::move(queued));
     if (is_new) in_memory_.add(*entry->second.message);
@@ -406,7 +407,7 @@ void Mirror::log_chunk_replacement(const ChunkStart& chunk, Position last, const
   wrote_wal_ = true;
   for (auto at = messages_.lower_bound(chunk.second); at != messages_.end() && at->first <= last; ++at) {
     const QueuedMessage& queued = at->second;
-    if (level_of(queued) != chunk.first || !queued.message->traits().persistent) continue;
+    if (priority_of(queued) != chunk.first || !queued.message->traits().persistent) continue;
     effects.wal.enqueue(ref_.id, queued.position, queued.message, to_wall(queued.deadline, stored_time(now)));
   }
 }
@@ -420,7 +421,7 @@ void Mirror::flush(MirrorEffects& effects) {
 
 broker::PositionSet Mirror::positions() const {
   std::vector<PositionRange> ranges;
-  const auto wanted = [this](Level level, Position first) { return !stale_chunks_.contains({level, first}); };
+  const auto wanted = [this](Priority priority, Position first) { return !stale_chunks_.contains({priority, first}); };
   if (storage_ != nullptr) broker::append_live_positions(storage_->chunks(), wanted, ranges);
   for (const auto& [position, queued] : messages_) broker::append_position(position, ranges);
   return broker::PositionSet::from_ranges(std::move(ranges));

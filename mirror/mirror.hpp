@@ -112,7 +112,9 @@ class Mirror final : public broker::QueueMessages {
   // The size of the batches that wait in memory for the end of the catch-up.
   std::size_t deferred_bytes() const { return deferred_.empty() ? 0 : deferred_bytes_; }
   // Whether the chunk is stale: the owner resends its valid messages, which stay in memory until the chunk is dropped.
-  bool is_stale_chunk(broker::Level level, Position chunk) const { return stale_chunks_.contains({level, chunk}); }
+  bool is_stale_chunk(broker::Priority priority, Position chunk) const {
+    return stale_chunks_.contains({priority, chunk});
+  }
   void check_invariants() const;
 
   std::size_t levels() const override { return levels_; }
@@ -138,7 +140,7 @@ class Mirror final : public broker::QueueMessages {
   }
   bool flush_to_chunks(Position first, Position last, std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                        std::vector<broker::ChunkWrite>& writes) override;
-  void on_chunk_written(broker::Level level, Position chunk) override;
+  void on_chunk_written(broker::Priority priority, Position chunk) override;
   void take_changed_chunks(std::vector<broker::ChunkMeta>& changed, std::vector<broker::ChunkKey>& erased) override;
   // Erases all chunks and messages, and logs the removal in the WAL, so that recovery does not restore them into a
   // later mirror. The logged removal excludes the `reserved` positions.
@@ -146,7 +148,7 @@ class Mirror final : public broker::QueueMessages {
             const broker::PositionSet& reserved = {});
 
  private:
-  using ChunkStart = std::pair<broker::Level, Position>;
+  using ChunkStart = std::pair<broker::Priority, Position>;
   using MessageMap = std::map<Position, broker::QueuedMessage, std::less<>,
                               pool::Allocator<std::pair<const Position, broker::QueuedMessage>>>;
   struct UnackedBatch {
@@ -176,8 +178,8 @@ class Mirror final : public broker::QueueMessages {
   void report_gap(ReplicationId replication_id, MirrorEffects& effects);
   void advance_version(const ReplicationBatch& batch, MirrorEffects& effects);
   void remove_message(MessageMap::iterator at);
-  broker::Level level_of(const broker::QueuedMessage& queued) const {
-    return broker::level_of(*queued.message, levels_);
+  broker::Priority priority_of(const broker::QueuedMessage& queued) const {
+    return broker::priority_of(*queued.message, levels_);
   }
   broker::QueueStorage& storage();
 

@@ -6,7 +6,7 @@
 
 namespace warren::mirror {
 
-using broker::Level;
+using broker::Priority;
 using broker::QueuedMessage;
 using broker::StoredMessage;
 
@@ -23,15 +23,15 @@ std::size_t Mirror::page_out(std::size_t bytes_max, std::size_t chunk_bytes, con
 bool Mirror::flush_to_chunks(Position first, Position last, std::size_t bytes_max, std::size_t chunk_bytes,
                              const Now& now, std::vector<broker::ChunkWrite>& writes) {
   broker::ChunkIndex& chunks = storage().chunks();
-  std::vector<std::vector<StoredMessage>> by_level(levels_);
+  std::vector<std::vector<StoredMessage>> by_priority(levels_);
   std::size_t bytes = 0;
   bool all = true;
   for (auto at = messages_.lower_bound(first); at != messages_.end() && at->first <= last; ++at) {
     const QueuedMessage& queued = at->second;
-    const Level level = level_of(queued);
+    const Priority priority = priority_of(queued);
     // The message is in a chunk that is being written, or replaces one of a stale chunk. Stale chunks stay until the
     // owner has sent all their messages.
-    if (chunks.find_spanning(level, queued.position)) continue;
+    if (chunks.find_spanning(priority, queued.position)) continue;
     if (bytes >= bytes_max) {
       all = false;
       break;
@@ -39,28 +39,28 @@ bool Mirror::flush_to_chunks(Position first, Position last, std::size_t bytes_ma
     bytes += queued.message->footprint_bytes();
     // Read before this call makes the body shared.
     const bool shared = queued.message->is_body_shared();
-    by_level[level].push_back(
+    by_priority[priority].push_back(
         {queued.message, queued.position, to_wall(queued.deadline, stored_time(now)), false, shared});
   }
-  for (std::size_t number = 0; number < by_level.size(); ++number) {
-    const broker::ChunkKey level{ref_.id, static_cast<Level>(number), 0};
-    for (std::size_t at = 0; at < by_level[number].size();)
-      at += broker::write_chunk(chunks, level, by_level[number], at, chunk_bytes, writes);
+  for (std::size_t number = 0; number < by_priority.size(); ++number) {
+    const broker::ChunkKey priority{ref_.id, static_cast<Priority>(number), 0};
+    for (std::size_t at = 0; at < by_priority[number].size();)
+      at += broker::write_chunk(chunks, priority, by_priority[number], at, chunk_bytes, writes);
   }
   return all;
 }
 
-void Mirror::on_chunk_written(Level level, Position chunk) {
-  if (storage_ == nullptr || storage_->chunks().live_count(level, chunk) == 0) return;
+void Mirror::on_chunk_written(Priority priority, Position chunk) {
+  if (storage_ == nullptr || storage_->chunks().live_count(priority, chunk) == 0) return;
   broker::ChunkIndex& chunks = storage_->chunks();
-  chunks.mark_stored(level, chunk);
+  chunks.mark_stored(priority, chunk);
   // A stale chunk will be dropped, so its messages stay in memory.
-  if (stale_chunks_.contains({level, chunk})) return;
-  const Position last = chunks.meta({ref_.id, level, chunk}).last;
+  if (stale_chunks_.contains({priority, chunk})) return;
+  const Position last = chunks.meta({ref_.id, priority, chunk}).last;
   // The store has these messages now, so they leave memory.
   for (auto at = messages_.lower_bound(chunk); at != messages_.end() && at->first <= last;) {
     const auto here = at++;
-    if (level_of(here->second) != level || !chunks.find_holding(level, here->first)) continue;
+    if (priority_of(here->second) != priority || !chunks.find_holding(priority, here->first)) continue;
     in_memory_.remove(*here->second.message);
     messages_.erase(here);
   }

@@ -212,8 +212,8 @@ struct MirrorProgress {
   // with a slow disk slows its catch-up down instead of filling its memory.
   std::size_t unacked_bytes = 0;
   // The chunk that is being read for this mirror in catching_up. No catch-up batch is begun while it is set.
-  std::optional<std::pair<broker::Level, Position>> loading = {};
-  std::pair<broker::Level, Position> next_chunk = {};  // where the search for missing messages continues
+  std::optional<std::pair<broker::Priority, Position>> loading = {};
+  std::pair<broker::Priority, Position> next_chunk = {};  // where the search for missing messages continues
   // Missing messages read from memory or a chunk in catching_up, descending: the next one to send is last.
   std::vector<broker::StoredMessage> collected = {};
   // The size of the last read: the chunk in `loading`, or the messages put into `collected`. It counts against the

@@ -66,7 +66,7 @@ std::vector<PositionRange> find_gaps(const broker::QueueMessages& messages, bool
 bool may_have_forgotten_repair(const ServingOwner& owner) {
   const broker::ChunkIndex* chunks = owner.messages.chunks();
   if (chunks == nullptr || owner.queue.has_members() || !owner.queue.mirrors.empty()) return false;
-  const auto is_inherited = [&](broker::Level, Position first, const broker::ChunkIndex::Chunk&) {
+  const auto is_inherited = [&](broker::Priority, Position first, const broker::ChunkIndex::Chunk&) {
     return broker::epoch_of(first) < owner.queue.ref.epoch;
   };
   return chunks->find_from({}, is_inherited).has_value();

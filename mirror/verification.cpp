@@ -153,7 +153,7 @@ DigestRequest Verification::next_block() {
 
 bool Verification::block_digest_ready(const broker::QueueMessages& queue, std::vector<broker::ChunkRequest>& loads) {
   if (block_->is_loading()) return false;
-  if (const auto chunk = block_->next_chunk(queue.chunks(), [](broker::Level, Position) { return true; })) {
+  if (const auto chunk = block_->next_chunk(queue.chunks(), [](broker::Priority, Position) { return true; })) {
     loads.push_back({queue_, chunk->first, chunk->second, broker::ForDigest{}});
     return false;
   }

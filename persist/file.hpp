@@ -53,9 +53,9 @@ class File {
 };
 
 // A directory of files. Names are plain, without separators.
-class Folder {
+class Directory {
  public:
-  virtual ~Folder() = default;
+  virtual ~Directory() = default;
 
   // Opens an existing file.
   virtual Result<std::unique_ptr<File>, IoError> open(std::string_view name) = 0;

@@ -1,7 +1,7 @@
-# Code without I/O. Each folder with I/O is a library of its own.
+# Code without I/O. Each directory with I/O is a library of its own.
 persist_sources = files(
   'crc32c.cpp',
-  'cut_folder.cpp',
+  'cut_directory.cpp',
   'wal/format.cpp',
   'wal/group_commit.cpp',
   'wal/reader.cpp',

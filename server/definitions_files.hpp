@@ -13,7 +13,8 @@ namespace warren::server {
 
 class AdminGateway;
 
-// Reads a file, or the files *.json of a folder in order of their names. The error names the file that cannot be read.
+// Reads a file, or the files *.json of a directory in order of their names. The error names the file that cannot be
+// read.
 Result<std::vector<manage::DefinitionsFile>, std::string> read_definitions_files(const std::string& path);
 
 // The definitions of a new cluster: those of the files, or else the default user and vhost.

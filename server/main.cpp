@@ -34,7 +34,7 @@ warren::FileContent read_file(const std::string& path) {
   return warren::manage::read_file_bytes(path, warren::manage::kSettingsFileBytesMax);
 }
 
-std::vector<std::string> list_folder(const std::string& path) {
+std::vector<std::string> list_directory(const std::string& path) {
   std::vector<std::string> files;
   std::error_code error;
   for (std::filesystem::directory_iterator at(path, error), end; !error && at != end; at.increment(error))
@@ -87,7 +87,7 @@ int main(int argc, char** argv) {
     }
   }
   const auto read_settings = [&arguments] {
-    return warren::server::read_settings(arguments, {read_file, list_folder, environment, list_variables},
+    return warren::server::read_settings(arguments, {read_file, list_directory, environment, list_variables},
                                          warren::manage::default_node_name());
   };
   auto settings = read_settings();

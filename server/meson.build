@@ -64,7 +64,7 @@ server_control_sources = files(
   'admin/task_connection.cpp',
   'definitions_files.cpp',
   'descriptor_limit.cpp',
-  'disk/folder_checks.cpp',
+  'disk/directory_checks.cpp',
   'disk/small_files.cpp',
   'resources/heap_trimmer.cpp',
   'resources/host_resources.cpp',
@@ -132,19 +132,19 @@ server_registry_sources = files(
   'registry/registry_server.cpp',
 )
 server_login_sources = files(
-  'logins/backend_tls.cpp',
-  'logins/blocking_stream.cpp',
-  'logins/discovery.cpp',
-  'logins/external_backends.cpp',
-  'logins/http_client.cpp',
-  'logins/ldap_connection.cpp',
-  'logins/ldap_driver.cpp',
-  'logins/login_backends.cpp',
-  'logins/password_hasher.cpp',
-  'logins/sealing.cpp',
-  'logins/service_driver.cpp',
-  'logins/sign_on.cpp',
-  'logins/token_driver.cpp',
+  'auth/backend_tls.cpp',
+  'auth/blocking_stream.cpp',
+  'auth/discovery.cpp',
+  'auth/external_backends.cpp',
+  'auth/http_client.cpp',
+  'auth/ldap_connection.cpp',
+  'auth/ldap_driver.cpp',
+  'auth/login_backends.cpp',
+  'auth/password_hasher.cpp',
+  'auth/sealing.cpp',
+  'auth/service_driver.cpp',
+  'auth/sign_on.cpp',
+  'auth/token_driver.cpp',
 )
 server_backup_sources = files(
   'backup/backup_listing.cpp',
@@ -158,7 +158,7 @@ server_backup_sources = files(
   'backup/node_backup.cpp',
   'backup/part_server.cpp',
 )
-server_needs = [shard_dep, logins_dep, dl, nacos_dep, manage_dep, manage_socket_dep, manage_secret_dep, manage_http_dep, persist_store_dep, boost, threads, ssl, zlib]
+server_needs = [shard_dep, auth_dep, dl, nacos_dep, manage_dep, manage_socket_dep, manage_secret_dep, manage_http_dep, persist_store_dep, boost, threads, ssl, zlib]
 server_lib = static_library('server', server_sources, cpp_pch: 'pch/server.hpp', dependencies: server_needs)
 server_control_lib = static_library('server-control', server_control_sources + server_registry_sources + server_backup_sources + server_login_sources,
   cpp_pch: 'pch/server.hpp', dependencies: server_needs, override_options: small_code + larger_groups)

@@ -4,8 +4,8 @@
 #include <stdexcept>
 #include <tuple>
 
+#include "server/auth/login_backends.hpp"
 #include "server/definitions_files.hpp"
-#include "server/logins/login_backends.hpp"
 #include "server/transport/tls_context.hpp"
 
 namespace warren::server {

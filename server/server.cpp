@@ -61,14 +61,14 @@ ShardIndex default_shards(const Settings& settings) {
 // A node with a new name would begin with an empty data directory, or refuse its present one.
 void keep_former_name(Settings& settings) {
   const bool is_in_base = settings.data_dir == fmt::format("{}/{}", settings.data_base_dir, settings.name);
-  const std::string folder =
+  const std::string directory =
       is_in_base ? fmt::format("{}/{}", settings.data_base_dir, settings.former_name) : settings.data_dir;
-  const auto stored = read_identity(folder);
+  const auto stored = read_identity(directory);
   if (!stored || stored->identity.name != settings.former_name) return;
   if (is_in_base && read_identity(settings.data_dir)) return;
   settings.notices.push_back(fmt::format("the node name {} has no effect: the data directory belongs to {}",
                                          settings.name, settings.former_name));
-  settings.data_dir = folder;
+  settings.data_dir = directory;
   set_node_name(settings, std::string(settings.former_name));
 }
 
@@ -353,9 +353,9 @@ void run_node(const Settings& settings, const ReadSettings& read_settings) {
 
 Server::StopReason Server::run() {
   if (!settings_.backups.directory.empty())
-    backup_scheduler_ =
-        std::make_unique<BackupScheduler>(settings_.backups, identity_.generation,
-                                          [this](const std::string& folder) { return backups_->back_up(folder); });
+    backup_scheduler_ = std::make_unique<BackupScheduler>(
+        settings_.backups, identity_.generation,
+        [this](const std::string& directory) { return backups_->back_up(directory); });
   // A shard that polls must leave a core to the clients and the disk.
   const std::chrono::microseconds poll_time(threads_.size() < cores() ? settings_.poll_time_us : 0);
   for (const std::unique_ptr<ShardThread>& thread : threads_) thread->start(poll_time, [this] { on_thread_ended(); });

@@ -13,11 +13,11 @@
 
 #include "base/shared_bytes.hpp"
 #include "manage/secret/random.hpp"
+#include "server/auth/login_backends.hpp"
 #include "server/clocks.hpp"
 #include "server/disk/small_files.hpp"
 #include "server/event_loop.hpp"
 #include "server/log.hpp"
-#include "server/logins/login_backends.hpp"
 #include "server/peers/peer_driver.hpp"
 #include "server/stalls/stall_watch.hpp"
 #include "server/stalls/work_audit.hpp"
@@ -288,7 +288,7 @@ void ShardThread::take_snapshot(std::promise<raft::SnapshotBytes> promise) {
 }
 
 void ShardThread::ask_backend(broker::session::SessionRequest asked) {
-  logins::Asker asker{[this, session = asked.session, id = asked.request.id](access::BackendReplyPtr reply) {
+  auth::Asker asker{[this, session = asked.session, id = asked.request.id](access::BackendReplyPtr reply) {
     post_input(shard::BackendReplied{session, id, std::move(reply)});
   }};
   // The methods of a client that has left still count, but its login does not.

@@ -17,7 +17,7 @@ from tests.support.requirements import ModuleWithOptionalImports
 
 
 def pytest_addoption(parser):
-    group = parser.getgroup("warren", "Warren (WARREN_BUILD names the folder of the programs; default: build/release)")
+    group = parser.getgroup("warren", "Warren (WARREN_BUILD names the directory of the programs; default: build/release)")
     group.addoption("--speed", action="store_true", help="also check the promised times; needs an idle machine")
     group.addoption("--shards", type=int, help="number of shards of a single broker")
     group.addoption("--no-affinity", action="store_true", help="connections of a single broker stay on their shard")
@@ -43,10 +43,10 @@ def pytest_pycollect_makemodule(module_path, parent):
 @pytest.fixture
 def default_ports():
     """Keeps other tests from the default ports, which `--port auto` tries first. Must precede the fixture `cluster`."""
-    folder = os.open(tempfile.gettempdir(), os.O_RDONLY)
-    fcntl.flock(folder, fcntl.LOCK_EX)
+    directory = os.open(tempfile.gettempdir(), os.O_RDONLY)
+    fcntl.flock(directory, fcntl.LOCK_EX)
     yield
-    os.close(folder)
+    os.close(directory)
 
 
 @pytest.fixture

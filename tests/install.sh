@@ -1,5 +1,5 @@
 #!/bin/bash
-# Installs what tools/test and tools/check need beside the build. Some folders have an install.sh for their further needs.
+# Installs what tools/test and tools/check need beside the build. Some directories have an install.sh for their further needs.
 source "$(dirname "$0")/../tools/lib.sh"
 
 ensure_packages python3-pytest python3-pytest-xdist python3-pytest-timeout python3-flake8 python3-pika python3-h2 \

@@ -3,7 +3,7 @@
 
 #include <csignal>
 
-#include "tests/source_folder.hpp"
+#include "tests/source_directory.hpp"
 
 std::string warren::source_path(std::string_view relative) {
   return std::string(WARREN_SOURCE_DIR "/").append(relative);

@@ -1,5 +1,5 @@
-foreach folder : ['amqp', 'base', 'broker', 'cluster', 'cluster/raft/sim', 'logins', 'manage', 'mirror', 'persist', 'registry', 'server', 'shard', 'shovel', 'sim', 'tools']
-  subdir(folder)
+foreach directory : ['amqp', 'base', 'broker', 'cluster', 'cluster/raft/sim', 'auth', 'manage', 'mirror', 'persist', 'registry', 'server', 'shard', 'shovel', 'sim', 'tools']
+  subdir(directory)
 endforeach
 
 test_args = ['-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS']
@@ -39,7 +39,7 @@ foreach row : [
   ['cluster', cluster_tests + raft_sim_sources, shard_dep],
   ['manage', manage_tests + registry_tests, [manage_reference_dep, nacos_dep, manage_socket_dep, manage_secret_dep, mirror_dep]],
   ['shard', shard_tests + shovel_tests + persist_tests + sim_test_sources, [sim_dep, persist_store_dep]],
-  ['server', server_tests + logins_tests + tools_tests, [server_dep, perf_dep, logdump_dep, ctl_dep]],
+  ['server', server_tests + auth_tests + tools_tests, [server_dep, perf_dep, logdump_dep, ctl_dep]],
 ]
   program = executable(row[0] + '-tests', row[1], include_directories: root_include, link_with: test_support,
     dependencies: [row[2], doctest], cpp_args: test_args, cpp_pch: 'pch/tests.hpp', override_options: test_options,
@@ -57,7 +57,7 @@ test('corpus', build_and_run, suite: 'unit', kwargs: each_test,
 test('seeds', build_and_run, suite: 'sim', kwargs: each_test,
   args: ['warren-sim cluster-sim tests/cluster/raft/sim/raft-sim', 'tests/sim/seeds.py', 'run', meson.project_build_root()])
 
-foreach folder : ['conformance', 'scenarios/cluster', 'scenarios/mirror']
-  test(fs.name(folder), build_and_run, suite: 'live', kwargs: each_test,
-    args: ['warren warrenctl', 'tests/run_pytest.sh', '-n', '4', 'tests' / folder])
+foreach directory : ['conformance', 'scenarios/cluster', 'scenarios/mirror']
+  test(fs.name(directory), build_and_run, suite: 'live', kwargs: each_test,
+    args: ['warren warrenctl', 'tests/run_pytest.sh', '-n', '4', 'tests' / directory])
 endforeach

@@ -10,7 +10,7 @@
 #include <system_error>
 #include <vector>
 
-#include "persist/disk/read_only_folder.hpp"
+#include "persist/disk/read_only_directory.hpp"
 #include "tools/logdump/store_dump.hpp"
 #include "tools/logdump/wal_dump.hpp"
 
@@ -59,16 +59,16 @@ bool dump(const fs::path& path, std::size_t quote_max) {
   std::error_code error;
   print(path.string() + ":");
   if (!fs::is_directory(path, error)) {
-    persist::ReadOnlyFolder folder(path.has_parent_path() ? path.parent_path().string() : ".");
-    return logdump::dump_wal_file(folder, path.filename().string(), quote_max, print);
+    persist::ReadOnlyDirectory directory(path.has_parent_path() ? path.parent_path().string() : ".");
+    return logdump::dump_wal_file(directory, path.filename().string(), quote_max, print);
   }
   if (fs::is_directory(path / "journal", error)) {
     const bool is_intact = dump(path / "store", quote_max);
     return dump(path / "journal", quote_max) && is_intact;
   }
   if (fs::weakly_canonical(path, error).filename() == "store") return logdump::dump_store(path, quote_max, print);
-  persist::ReadOnlyFolder folder(path.string());
-  return logdump::dump_wal_folder(folder, quote_max, print);
+  persist::ReadOnlyDirectory directory(path.string());
+  return logdump::dump_wal_directory(directory, quote_max, print);
 }
 
 }  // namespace

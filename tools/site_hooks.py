@@ -29,7 +29,7 @@ NOT_SEARCHED = re.compile(
 
 
 def target_of(page, path):
-    """Returns the file to which a link leads. A folder stands for its README."""
+    """Returns the file to which a link leads. A directory stands for its README."""
     target = pathlib.Path(os.path.normpath(page.parent / path))
     return target / "README.md" if target.is_dir() else target
 
@@ -54,12 +54,12 @@ def github_anchor(title, _separator):
     return re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-")
 
 
-def expand_folders(entry):
-    """Replaces each entry of the navigation that ends with a slash by the pages of that folder."""
+def expand_directories(entry):
+    """Replaces each entry of the navigation that ends with a slash by the pages of that directory."""
     if isinstance(entry, list):
-        return [expand_folders(one) for one in entry]
+        return [expand_directories(one) for one in entry]
     if isinstance(entry, dict):
-        return {title: expand_folders(one) for title, one in entry.items()}
+        return {title: expand_directories(one) for title, one in entry.items()}
     if not entry.endswith("/"):
         return entry
     pages = sorted((DOCS / entry).glob("*.md"), key=lambda page: (page.name != "README.md", page.name))
@@ -68,7 +68,7 @@ def expand_folders(entry):
 
 def on_config(config):
     config["mdx_configs"].setdefault("toc", {})["slugify"] = github_anchor
-    config["nav"] = expand_folders(config["nav"])
+    config["nav"] = expand_directories(config["nav"])
 
 
 def site_file(source, config):

@@ -89,12 +89,12 @@ void print(std::FILE* file, std::string_view text) {
 }
 
 std::unique_ptr<warren::ctl::NodeClient> open_node(const warren::ctl::CommonOptions& options) {
-  std::vector<std::string> folders = warren::manage::run_directories(environment);
-  std::string node = warren::ctl::resolve_node_name(options.node, options.has_long_names, environment, folders);
+  std::vector<std::string> directories = warren::manage::run_directories(environment);
+  std::string node = warren::ctl::resolve_node_name(options.node, options.has_long_names, environment, directories);
   auto port = options.node.empty() && node == warren::manage::default_node_name()
                   ? std::nullopt
                   : warren::ctl::find_cluster_port(node, options.cookie, environment);
-  return std::make_unique<warren::ctl::SocketNodeClient>(std::move(node), std::move(folders), std::move(port));
+  return std::make_unique<warren::ctl::SocketNodeClient>(std::move(node), std::move(directories), std::move(port));
 }
 
 std::vector<std::string> local_nodes() { return warren::ctl::all_nodes(warren::manage::run_directories(environment)); }

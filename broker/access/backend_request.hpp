@@ -1,4 +1,4 @@
-// The one effect and the one input with which a state machine asks a backend. server/logins carries them out.
+// The one effect and the one input with which a state machine asks a backend. server/auth carries them out.
 #pragma once
 
 #include <cstdint>

@@ -4,10 +4,10 @@
 
 namespace warren::broker {
 
-void DroppedMessages::add(PriorityLevel level) {
+void DroppedMessages::add(PriorityLevel priority) {
   constexpr std::size_t kFewMessages = 256;
   constexpr std::size_t kFewBytes = 1 << 20;
-  if (level.size() > kFewMessages || level.in_memory().bytes > kFewBytes) levels_.push_back(std::move(level));
+  if (priority.size() > kFewMessages || priority.in_memory().bytes > kFewBytes) levels_.push_back(std::move(priority));
 }
 
 void DroppedMessages::free_some(WorkBudget& work) {

@@ -141,14 +141,14 @@ class Queue {
   // chunks whose messages would only be dropped or dead-lettered, and returns whether there are any.
   virtual bool take_chunk_requests(std::size_t bytes_ahead, std::vector<ChunkRequest>& loads, bool for_dead) = 0;
   // The store has read a requested chunk. Messages are missing if it is corrupt. Returns the number of lost messages.
-  virtual std::uint32_t on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages,
+  virtual std::uint32_t on_chunk_loaded(Priority priority, Position chunk, const std::vector<StoredMessage>& messages,
                                         const Now& now, QueueEffects& effects) = 0;
   // Visits the ready messages of a priority level whose positions follow `after`. Returns false if the visitor stopped
   // early.
-  virtual bool visit_ready(Level level, Position after, ReadyVisitor& visitor) const = 0;
+  virtual bool visit_ready(Priority priority, Position after, ReadyVisitor& visitor) const = 0;
   // Removes the listed messages that are still ready, as if they were acked, and returns how many it removed. Requires:
   // `removals` is in ascending order, and end_batch() follows.
-  virtual std::size_t remove_ready(Level level, std::span<const Removal> removals, const Now& now,
+  virtual std::size_t remove_ready(Priority priority, std::span<const Removal> removals, const Now& now,
                                    QueueEffects& effects) = 0;
 
   // Returns only the message counts, which is cheaper than stats().

@@ -35,12 +35,12 @@ class UnavailableQueue final : public Queue {
   void set_mirrored(bool on) override { messages_.set_mirrored(on); }
   QueueContents take_contents() override { return messages_.take_contents(); }
   bool take_chunk_requests(std::size_t, std::vector<ChunkRequest>&, bool) override { return false; }
-  std::uint32_t on_chunk_loaded(Level, Position, const std::vector<StoredMessage>&, const Now&,
+  std::uint32_t on_chunk_loaded(Priority, Position, const std::vector<StoredMessage>&, const Now&,
                                 QueueEffects&) override {
     return 0;
   }
-  bool visit_ready(Level, Position, ReadyVisitor&) const override { return true; }
-  std::size_t remove_ready(Level, std::span<const Removal>, const Now&, QueueEffects&) override { return 0; }
+  bool visit_ready(Priority, Position, ReadyVisitor&) const override { return true; }
+  std::size_t remove_ready(Priority, std::span<const Removal>, const Now&, QueueEffects&) override { return 0; }
 
   QueueDepth depth() const override { return {messages_.ready().size(), 0}; }
   QueueStats stats() const override {

@@ -58,7 +58,7 @@ std::span<const Metric> info_metrics();     // in every registry
 std::span<const Metric> metrics();          // of this node and its objects, in the order of a scrape
 std::span<const Metric> cluster_metrics();  // of definitions, in /metrics/detailed only
 
-// ---- the groups of rows that metrics() joins, by folder ----
+// ---- the groups of rows that metrics() joins, by directory ----
 
 // access/
 std::span<const Metric> login_metrics();

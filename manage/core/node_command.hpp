@@ -66,9 +66,9 @@ struct SetSetting {
 // Reads the file of the cluster secret again. The reply is a text.
 struct ReloadClusterSecret {};
 
-// Writes a backup of the cluster to a new or empty folder of this node's host.
+// Writes a backup of the cluster to a new or empty directory of this node's host.
 struct WriteBackup {
-  std::string folder;
+  std::string directory;
   bool is_node_only = false;       // copies the data directory of this node instead
   bool skips_unavailable = false;  // leaves out the messages of unavailable queues instead of failing
 };

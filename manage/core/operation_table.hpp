@@ -29,7 +29,7 @@ inline constexpr Option kVhostPatternOption{
 inline constexpr Option kQueuePatternOption{
     .name = "queue_pattern", .value = "pattern", .meaning = "only queues whose names match this pattern (default: .*)"};
 
-// ---- the rows of each file, by folder ----
+// ---- the rows of each file, by directory ----
 
 // access/
 std::span<const Operation> limit_operations();

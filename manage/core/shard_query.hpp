@@ -94,7 +94,7 @@ struct MessageQuery {
   std::uint64_t count = 0;  // at most; 0: all
 
   // For `browsing`, and for a job with MessageFilter::only_position.
-  std::uint8_t after_level = 0;
+  std::uint8_t after_priority = 0;
   Position after_position = 0;  // 0: from the start
 
   // For `browsing`.
@@ -116,7 +116,7 @@ struct MessageQuery {
   static void fields(Self& self, Visitor& visit) {
     visit.record(1, self.filter);
     visit.number(2, self.count);
-    visit.number(3, self.after_level);
+    visit.number(3, self.after_priority);
     visit.number(4, self.after_position);
     visit.number(5, self.payload_bytes);
     visit.choice(6, self.action, JobAction::purge);

@@ -41,11 +41,11 @@ std::string default_node_name() {
 
 std::vector<std::string> run_directories(GetEnv environment) {
   if (std::string named = value_of(environment, "WARREN_RUN_DIR"); !named.empty()) return {std::move(named)};
-  std::vector<std::string> folders{"/run/warren"};
+  std::vector<std::string> directories{"/run/warren"};
   if (const std::string of_user = value_of(environment, "XDG_RUNTIME_DIR"); !of_user.empty())
-    folders.push_back(of_user + "/warren");
-  folders.push_back(fmt::format("{}warren-{}", kWorldWritable, ::getuid()));
-  return folders;
+    directories.push_back(of_user + "/warren");
+  directories.push_back(fmt::format("{}warren-{}", kWorldWritable, ::getuid()));
+  return directories;
 }
 
 bool is_private(const std::string& directory) {
@@ -57,9 +57,9 @@ bool is_private(const std::string& directory) {
 
 std::string make_run_directory(const std::vector<std::string>& candidates) {
   constexpr mode_t kOwnerOnly = 0700;
-  for (const std::string& folder : candidates) {
-    const bool there = ::mkdir(folder.c_str(), kOwnerOnly) == 0 || errno == EEXIST;
-    if (there && is_private(folder) && ::access(folder.c_str(), W_OK | X_OK) == 0) return folder;
+  for (const std::string& directory : candidates) {
+    const bool there = ::mkdir(directory.c_str(), kOwnerOnly) == 0 || errno == EEXIST;
+    if (there && is_private(directory) && ::access(directory.c_str(), W_OK | X_OK) == 0) return directory;
   }
   return {};
 }
@@ -79,9 +79,9 @@ std::string pid_path(const std::string& directory, std::string_view node) {
 
 std::vector<std::string> nodes_in(const std::string& directory) {
   std::vector<std::string> nodes;
-  const std::unique_ptr<DIR, int (*)(DIR*)> folder(is_private(directory) ? ::opendir(directory.c_str()) : nullptr,
-                                                   ::closedir);
-  while (const dirent* entry = folder ? ::readdir(folder.get()) : nullptr) {
+  const std::unique_ptr<DIR, int (*)(DIR*)> entries(is_private(directory) ? ::opendir(directory.c_str()) : nullptr,
+                                                    ::closedir);
+  while (const dirent* entry = entries ? ::readdir(entries.get()) : nullptr) {
     const std::string_view name = entry->d_name;
     if (name.size() > kSocketSuffix.size() && name.ends_with(kSocketSuffix))
       nodes.emplace_back(name.substr(0, name.size() - kSocketSuffix.size()));

@@ -37,7 +37,7 @@ bool parse_age(std::string_view text, WallSeconds now_s, std::uint64_t& time_s) 
 // "level.position"
 bool parse_cursor(std::string_view text, MessageQuery& query) {
   const std::size_t dot = text.find('.');
-  return dot != text.npos && parse_whole(text.substr(0, dot), query.after_level) &&
+  return dot != text.npos && parse_whole(text.substr(0, dot), query.after_priority) &&
          parse_whole(text.substr(dot + 1), query.after_position) && query.after_position != 0;
 }
 

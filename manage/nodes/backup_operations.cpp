@@ -17,14 +17,14 @@
 namespace warren::manage {
 namespace {
 
-// The node creates the folder with its own rights, which users of the HTTP API do not have.
+// The node creates the directory with its own rights, which users of the HTTP API do not have.
 RequestStep backup(const JsonMap& arguments, const AdminContext& context) {
   if (!context.user->is_operator())
     return AdminResult(AdminError{
         "backups can only be started on the node's host, not over HTTP", kUnavailable, "not_authorised", {}});
-  const std::string folder = text_in(arguments, "directory");
-  if (!folder.starts_with('/')) return AdminResult(invalid_argument("the directory must be an absolute path"));
-  const WriteBackup command{folder, flag_of(arguments, "node_only"), flag_of(arguments, "skip_unavailable")};
+  const std::string directory = text_in(arguments, "directory");
+  if (!directory.starts_with('/')) return AdminResult(invalid_argument("the directory must be an absolute path"));
+  const WriteBackup command{directory, flag_of(arguments, "node_only"), flag_of(arguments, "skip_unavailable")};
   if (command.is_node_only && command.skips_unavailable)
     return AdminResult(invalid_argument("--skip-unavailable has no effect with --node-only"));
   return NodeCommandStep{command};

@@ -29,7 +29,7 @@ constexpr FaultRule kFaultRules[] = {
      nullptr},
     {LastingFault::replicas_lost, "copies_lost", Severity::warning,
      "Republish the messages, or restore them from a backup. This finding clears after a day.", nullptr},
-    {LastingFault::data_folder_temporary, "data_folder_temporary", Severity::warning,
+    {LastingFault::data_directory_temporary, "data_folder_temporary", Severity::warning,
      "Take a backup with --node-only before the node stops, and restore it to a data directory outside /tmp and "
      "/var/tmp.",
      nullptr},

@@ -249,7 +249,7 @@ Result<PackedArchive, std::string> write_config_archive(std::span<const registry
   std::vector<std::pair<std::string, std::string_view>> files;
   std::size_t bytes = 0;
   for (const registry::ValuePtr& value : values) {
-    // Unpacking such a path would write outside of the folder.
+    // Unpacking such a path would write outside of the directory.
     if (value->name.group == ".." || value->name.name == "..")
       return std::string("a config whose group or name is '..' cannot be exported as a file; use export_definitions");
     list += fmt::format("- dataId: {}\n  group: {}\n  type: {}\n  appName: {}\n", as_yaml(value->name.name),

@@ -19,7 +19,7 @@
 #include <vector>
 
 #include "persist/crc32c.hpp"
-#include "persist/disk/disk_folder.hpp"
+#include "persist/disk/disk_directory.hpp"
 #include "persist/disk/guarded_open.hpp"
 #include "persist/disk/rabbitmq_data.hpp"
 
@@ -111,8 +111,8 @@ Result<FileSum, IoError> copy_summed(const fs::path& from, const fs::path& to, s
   return sum;
 }
 
-std::optional<WallSeconds> time_in_heading(const fs::path& folder) {
-  const std::string heading = read_guarded(folder / kContentsName, kHeadingBytesMax).value_or("");
+std::optional<WallSeconds> time_in_heading(const fs::path& directory) {
+  const std::string heading = read_guarded(directory / kContentsName, kHeadingBytesMax).value_or("");
   std::tm time{};
   if (::strptime(heading.c_str(), "The backup started at %Y-%m-%d %H:%M:%S UTC", &time) == nullptr) return std::nullopt;
   return ::timegm(&time);
@@ -127,67 +127,70 @@ struct Manifest {
   std::vector<std::pair<std::string, FileSum>> files;
 };
 
-IoError not_intact(const fs::path& folder, std::string_view why) {
-  return {IoErrorKind::corrupt, fmt::format("{} is not an intact backup: {}", folder.string(), why)};
+IoError not_intact(const fs::path& directory, std::string_view why) {
+  return {IoErrorKind::corrupt, fmt::format("{} is not an intact backup: {}", directory.string(), why)};
 }
 
-IoResult check_sizes(const fs::path& folder, const Manifest& manifest) {
+IoResult check_sizes(const fs::path& directory, const Manifest& manifest) {
   for (const auto& [name, wanted] : manifest.files) {
     std::error_code error;
-    const std::uint64_t bytes = fs::file_size(folder / name, error);
+    const std::uint64_t bytes = fs::file_size(directory / name, error);
     if (error == std::errc::no_such_file_or_directory)
-      return not_intact(folder, fmt::format("the file {} is missing", name));
-    if (error) return path_error("open", folder / name, error.value());
+      return not_intact(directory, fmt::format("the file {} is missing", name));
+    if (error) return path_error("open", directory / name, error.value());
     if (bytes != wanted.bytes)
-      return not_intact(folder, fmt::format("the file {} is {} bytes long instead of {}", name, bytes, wanted.bytes));
+      return not_intact(directory,
+                        fmt::format("the file {} is {} bytes long instead of {}", name, bytes, wanted.bytes));
     if (name == kContentsName && bytes > kContentsBytesMax)
-      return not_intact(folder, fmt::format("its queue list is larger than the limit of {} bytes", kContentsBytesMax));
+      return not_intact(directory,
+                        fmt::format("its queue list is larger than the limit of {} bytes", kContentsBytesMax));
   }
   return Done{};
 }
 
 // Also checks that each file exists and has its size.
-Result<Manifest, IoError> read_manifest(const fs::path& folder) {
-  const std::optional<std::string> text = read_guarded(folder / "manifest", kManifestBytesMax + 1);
-  if (!text && errno != EPERM) return not_intact(folder, path_error("open", "its manifest").message);
+Result<Manifest, IoError> read_manifest(const fs::path& directory) {
+  const std::optional<std::string> text = read_guarded(directory / "manifest", kManifestBytesMax + 1);
+  if (!text && errno != EPERM) return not_intact(directory, path_error("open", "its manifest").message);
   if (!text || text->size() > kManifestBytesMax)
-    return not_intact(folder, fmt::format("its manifest is not a regular file, or is larger than the limit of {} bytes",
-                                          kManifestBytesMax));
+    return not_intact(
+        directory,
+        fmt::format("its manifest is not a regular file, or is larger than the limit of {} bytes", kManifestBytesMax));
   std::istringstream lines(*text);
   std::string name;
   if (!std::getline(lines, name) || !name.starts_with(kHeadOfAnyFormat))
-    return not_intact(folder, "its manifest has an unknown format");
+    return not_intact(directory, "its manifest has an unknown format");
   if (name != kManifestHead && name != kClusterManifestHead)
     return IoError{IoErrorKind::foreign,
                    fmt::format("{} is a backup from a different version of Warren: restore it with that version, run "
                                "'warrenctl export_definitions' and consume the messages that you need; then run "
                                "'warrenctl import_definitions' with this version",
-                               folder.string())};
+                               directory.string())};
   Manifest manifest{name == kManifestHead ? BackupKind::node : BackupKind::cluster, {}};
   std::uint32_t lines_crc = 0;
   for (FileSum wanted; lines >> name && name != "end" && lines >> wanted.bytes >> wanted.crc;) {
     if (name.starts_with('/') || name.find("..") != name.npos)
-      return not_intact(folder, "its manifest lists a file outside the backup directory");
+      return not_intact(directory, "its manifest lists a file outside the backup directory");
     manifest.files.emplace_back(name, wanted);
     lines_crc = crc32c(lines_crc, manifest_line(name, wanted));
   }
   std::uint32_t wanted_crc = 0;
-  if (name != "end" || !(lines >> wanted_crc)) return not_intact(folder, "its manifest is incomplete");
-  if (wanted_crc != lines_crc) return not_intact(folder, "its manifest does not match its checksum");
-  if (IoResult sized = check_sizes(folder, manifest); !sized) return std::move(sized.error());
+  if (name != "end" || !(lines >> wanted_crc)) return not_intact(directory, "its manifest is incomplete");
+  if (wanted_crc != lines_crc) return not_intact(directory, "its manifest does not match its checksum");
+  if (IoResult sized = check_sizes(directory, manifest); !sized) return std::move(sized.error());
   return manifest;
 }
 
 // Checks each file of a backup, and copies it unless `to` is empty.
-Result<BackupDescription, IoError> read_files(const fs::path& folder, const Manifest& manifest, const fs::path& to) {
+Result<BackupDescription, IoError> read_files(const fs::path& directory, const Manifest& manifest, const fs::path& to) {
   BackupDescription description{manifest.kind, {}};
   for (const auto& [name, wanted] : manifest.files) {
-    const auto sum = copy_summed(folder / name, to.empty() ? to : to / name, UINT64_MAX, false);
+    const auto sum = copy_summed(directory / name, to.empty() ? to : to / name, UINT64_MAX, false);
     if (!sum) return sum.error();
-    if (*sum != wanted) return not_intact(folder, fmt::format("the file {} does not match its checksum", name));
+    if (*sum != wanted) return not_intact(directory, fmt::format("the file {} does not match its checksum", name));
     if (name != kContentsName) continue;
-    std::optional<std::string> contents = read_guarded(folder / name, wanted.bytes);
-    if (!contents) return path_error("read", folder / name);
+    std::optional<std::string> contents = read_guarded(directory / name, wanted.bytes);
+    if (!contents) return path_error("read", directory / name);
     description.contents = *std::move(contents);
   }
   return description;
@@ -202,14 +205,15 @@ IoResult give_to_owner_of(const fs::path& data_dir, const fs::path& path) {
 }
 
 // Fills the draft, and moves its parts into the data directory. rename() replaces a link instead of following it.
-Result<BackupDescription, IoError> fill_and_move(const fs::path& folder, const Manifest& manifest,
+Result<BackupDescription, IoError> fill_and_move(const fs::path& directory, const Manifest& manifest,
                                                  const fs::path& draft, const fs::path& data_dir) {
-  auto description = read_files(folder, manifest, draft);
+  auto description = read_files(directory, manifest, draft);
   if (!description) return description;
   // The only node of a new cluster has no peers whose state could be newer, so it needs no marker.
   const fs::path marker = data_dir / kRestoredMarker;
   if (manifest.kind == BackupKind::node) {
-    if (IoResult marked = write_text(draft / kRestoredMarker, folder.string() + '\n'); !marked) return marked.error();
+    if (IoResult marked = write_text(draft / kRestoredMarker, directory.string() + '\n'); !marked)
+      return marked.error();
   } else if (::unlink(marker.c_str()) != 0 && errno != ENOENT) {
     return path_error("remove", marker);
   }
@@ -229,8 +233,8 @@ Result<BackupDescription, IoError> fill_and_move(const fs::path& folder, const M
 }
 
 // The owner of the data directory can replace the draft by a link at any time. So it is opened once, must then still
-// be a private folder of this process's user, and is reached only through that descriptor.
-Result<BackupDescription, IoError> restore_through(const fs::path& folder, const Manifest& manifest,
+// be a private directory of this process's user, and is reached only through that descriptor.
+Result<BackupDescription, IoError> restore_through(const fs::path& directory, const Manifest& manifest,
                                                    const fs::path& draft, const fs::path& data_dir) {
   if (::mkdir(draft.c_str(), 0700) != 0) return path_error("create", draft);
   const FileDescriptor opened(::open(draft.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
@@ -241,7 +245,7 @@ Result<BackupDescription, IoError> restore_through(const fs::path& folder, const
                    fmt::format("the new directory {} is not owned by root; run the restore as the owner of {}",
                                draft.string(), data_dir.string())};
   const std::string pinned = fmt::format("/proc/self/fd/{}", opened.number());
-  auto restored = fill_and_move(folder, manifest, pinned, data_dir);
+  auto restored = fill_and_move(directory, manifest, pinned, data_dir);
   if (restored) return restored;
   IoError error = std::move(restored.error());
   if (const std::size_t at = error.message.find(pinned); at != std::string::npos)
@@ -251,83 +255,83 @@ Result<BackupDescription, IoError> restore_through(const fs::path& folder, const
 
 }  // namespace
 
-Result<BackupWriter, IoError> BackupWriter::create(std::string data_dir, std::string folder,
+Result<BackupWriter, IoError> BackupWriter::create(std::string data_dir, std::string directory,
                                                    const std::atomic<bool>& is_cancelled) {
   std::error_code error;
-  const fs::path relative = fs::relative(folder, data_dir, error);
+  const fs::path relative = fs::relative(directory, data_dir, error);
   if (!relative.empty() && *relative.begin() != "..")
-    return IoError{IoErrorKind::failed, fmt::format("{} is inside the data directory", folder)};
-  const bool is_new_folder = fs::create_directories(folder, error);
-  if (is_new_folder) fs::permissions(folder, fs::perms::owner_all, error);
-  if (error) return path_error("create", folder, error.value());
-  if (!fs::is_empty(folder, error)) return IoError{IoErrorKind::failed, fmt::format("{} is not empty", folder)};
-  return BackupWriter(std::move(data_dir), std::move(folder), is_new_folder, is_cancelled);
+    return IoError{IoErrorKind::failed, fmt::format("{} is inside the data directory", directory)};
+  const bool is_new_directory = fs::create_directories(directory, error);
+  if (is_new_directory) fs::permissions(directory, fs::perms::owner_all, error);
+  if (error) return path_error("create", directory, error.value());
+  if (!fs::is_empty(directory, error)) return IoError{IoErrorKind::failed, fmt::format("{} is not empty", directory)};
+  return BackupWriter(std::move(data_dir), std::move(directory), is_new_directory, is_cancelled);
 }
 
 IoResult BackupWriter::add(const std::string& name, std::uint64_t valid_bytes) {
-  const auto sum =
-      copy_summed(fs::path(data_dir_) / name, fs::path(folder_) / name, valid_bytes, *is_cancelled_, free_limit_bytes_);
+  const auto sum = copy_summed(fs::path(data_dir_) / name, fs::path(directory_) / name, valid_bytes, *is_cancelled_,
+                               free_limit_bytes_);
   if (!sum) return sum.error();
   manifest_lines_ += manifest_line(name, *sum);
   bytes_ += std::min(sum->bytes, valid_bytes);
   return Done{};
 }
 
-Result<std::string, IoError> BackupWriter::create_store_folder() {
-  const std::string path = folder_ + "/store";
+Result<std::string, IoError> BackupWriter::create_store_directory() {
+  const std::string path = directory_ + "/store";
   if (::mkdir(path.c_str(), 0700) != 0) return path_error("create", path);
   return path;
 }
 
 IoResult BackupWriter::check_progress() const {
   if (*is_cancelled_) return IoError{IoErrorKind::failed, "the node is shutting down"};
-  const FileDescriptor target(::open(folder_.c_str(), O_RDONLY | O_CLOEXEC));
+  const FileDescriptor target(::open(directory_.c_str(), O_RDONLY | O_CLOEXEC));
   struct stat source {};
   if (::stat(data_dir_.c_str(), &source) != 0) return Done{};
-  return check_room(source, target.number(), folder_, free_limit_bytes_);
+  return check_room(source, target.number(), directory_, free_limit_bytes_);
 }
 
 IoResult BackupWriter::add_store() {
   std::error_code error;
-  for (fs::directory_iterator at(folder_ + "/store", error), end; !error && at != end; at.increment(error))
+  for (fs::directory_iterator at(directory_ + "/store", error), end; !error && at != end; at.increment(error))
     if (IoResult added = add_written("store/" + at->path().filename().string()); !added) return added;
-  return error ? path_error("list", folder_ + "/store", error.value()) : sync_path(folder_ + "/store");
+  return error ? path_error("list", directory_ + "/store", error.value()) : sync_path(directory_ + "/store");
 }
 
 IoResult BackupWriter::add_written(const std::string& name) {
-  const auto sum = copy_summed(fs::path(folder_) / name, {}, UINT64_MAX, *is_cancelled_);
+  const auto sum = copy_summed(fs::path(directory_) / name, {}, UINT64_MAX, *is_cancelled_);
   if (!sum) return sum.error();
   manifest_lines_ += manifest_line(name, *sum);
   bytes_ += sum->bytes;
-  return sync_path(fs::path(folder_) / name);
+  return sync_path(fs::path(directory_) / name);
 }
 
 IoResult BackupWriter::finish(BackupKind kind, std::string_view contents) {
-  if (IoResult written = write_text(fs::path(folder_) / kContentsName, contents); !written) return written;
+  if (IoResult written = write_text(fs::path(directory_) / kContentsName, contents); !written) return written;
   if (IoResult added = add_written(kContentsName); !added) return added;
   const std::string_view head = kind == BackupKind::node ? kManifestHead : kClusterManifestHead;
-  return write_text(fs::path(folder_) / "manifest",
+  return write_text(fs::path(directory_) / "manifest",
                     fmt::format("{}\n{}end {}\n", head, manifest_lines_, crc32c(0, manifest_lines_)));
 }
 
 void BackupWriter::discard() {
   std::error_code ignored;
-  fs::remove(fs::path(folder_) / "manifest", ignored);
-  for (const char* part : kDataParts) fs::remove_all(fs::path(folder_) / part, ignored);
-  fs::remove(fs::path(folder_) / kContentsName, ignored);
-  if (is_new_folder_) fs::remove(folder_, ignored);
+  fs::remove(fs::path(directory_) / "manifest", ignored);
+  for (const char* part : kDataParts) fs::remove_all(fs::path(directory_) / part, ignored);
+  fs::remove(fs::path(directory_) / kContentsName, ignored);
+  if (is_new_directory_) fs::remove(directory_, ignored);
 }
 
-IoResult remove_backup(const std::string& folder) {
+IoResult remove_backup(const std::string& directory) {
   std::error_code error;
-  fs::remove(folder + "/manifest", error);
-  if (!error) fs::remove_all(folder, error);
-  if (error) return path_error("remove", folder, error.value());
+  fs::remove(directory + "/manifest", error);
+  if (!error) fs::remove_all(directory, error);
+  if (error) return path_error("remove", directory, error.value());
   return Done{};
 }
 
-bool is_backup(const std::string& folder) {
-  return read_guarded(fs::path(folder) / "manifest", kHeadOfAnyFormat.size()) == kHeadOfAnyFormat;
+bool is_backup(const std::string& directory) {
+  return read_guarded(fs::path(directory) / "manifest", kHeadOfAnyFormat.size()) == kHeadOfAnyFormat;
 }
 
 std::string backup_heading(WallSeconds started_s, std::string_view node) {
@@ -368,33 +372,33 @@ std::vector<ListedBackup> list_backups(const std::string& directory) {
   return found;
 }
 
-IoResult refuse_parent_of_backups(const std::string& folder) {
-  if (is_backup(folder)) return Done{};
-  std::vector<ListedBackup> backups = list_backups(folder);
+IoResult refuse_parent_of_backups(const std::string& directory) {
+  if (is_backup(directory)) return Done{};
+  std::vector<ListedBackup> backups = list_backups(directory);
   std::erase_if(backups, [](const ListedBackup& one) { return !one.kind; });
   if (backups.empty()) return Done{};
   return IoError{IoErrorKind::failed,
                  fmt::format("{} is not a backup, but contains {}. Pass one of its subdirectories; the newest is {}",
-                             folder, backups.size() == 1 ? "one" : fmt::format("{} backups", backups.size()),
-                             (fs::path(folder) / backups.front().name).string())};
+                             directory, backups.size() == 1 ? "one" : fmt::format("{} backups", backups.size()),
+                             (fs::path(directory) / backups.front().name).string())};
 }
 
-Result<BackupDescription, IoError> check_backup(const std::string& folder) {
-  if (IoResult single = refuse_parent_of_backups(folder); !single) return std::move(single.error());
-  const auto manifest = read_manifest(folder);
+Result<BackupDescription, IoError> check_backup(const std::string& directory) {
+  if (IoResult single = refuse_parent_of_backups(directory); !single) return std::move(single.error());
+  const auto manifest = read_manifest(directory);
   if (!manifest) return manifest.error();
-  return read_files(folder, *manifest, {});
+  return read_files(directory, *manifest, {});
 }
 
-Result<BackupDescription, IoError> restore_backup(const std::string& folder, const std::string& data_dir) {
+Result<BackupDescription, IoError> restore_backup(const std::string& directory, const std::string& data_dir) {
   if (IoResult usable = refuse_rabbitmq_data(data_dir); !usable) return std::move(usable.error());
-  if (IoResult single = refuse_parent_of_backups(folder); !single) return std::move(single.error());
-  const auto manifest = read_manifest(folder);
+  if (IoResult single = refuse_parent_of_backups(directory); !single) return std::move(single.error());
+  const auto manifest = read_manifest(directory);
   if (!manifest) return manifest.error();
   std::error_code error;
   fs::create_directories(data_dir, error);
   if (error) return path_error("create", data_dir, error.value());
-  const auto lock = FolderLock::take(data_dir);
+  const auto lock = DirectoryLock::take(data_dir);
   if (!lock) return lock.error();
   if (IoResult given = give_to_owner_of(data_dir, fs::path(data_dir) / "lock"); !given) return given.error();
   for (const char* part : kDataParts)
@@ -403,7 +407,7 @@ Result<BackupDescription, IoError> restore_backup(const std::string& folder, con
                      fmt::format("{} already contains a node's data; move it away first", data_dir)};
   const fs::path draft = fs::path(data_dir) / "restoring";
   fs::remove_all(draft, error);
-  auto restored = restore_through(folder, *manifest, draft, data_dir);
+  auto restored = restore_through(directory, *manifest, draft, data_dir);
   fs::remove_all(draft, error);
   return restored;
 }

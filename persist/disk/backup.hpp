@@ -34,9 +34,9 @@ struct BackupDescription {
 
 class BackupWriter {
  public:
-  // Creates the folder, which only its owner can read. Fails unless it is new or empty, and outside of the data
+  // Creates the directory, which only its owner can read. Fails unless it is new or empty, and outside of the data
   // directory. Copying fails once `is_cancelled` is set, which must outlive the writer.
-  static Result<BackupWriter, IoError> create(std::string data_dir, std::string folder,
+  static Result<BackupWriter, IoError> create(std::string data_dir, std::string directory,
                                               const std::atomic<bool>& is_cancelled);
 
   // Sets the node's disk_free_limit. A backup on the same disk fails before it would raise the disk alarm.
@@ -44,39 +44,40 @@ class BackupWriter {
 
   // Copies a file, named relative to the data directory. The copy has zeros behind `valid_bytes`.
   IoResult add(const std::string& name, std::uint64_t valid_bytes = UINT64_MAX);
-  // Instead of copying a store, the caller may write one. Returns the path of its empty folder.
-  Result<std::string, IoError> create_store_folder();
+  // Instead of copying a store, the caller may write one. Returns the path of its empty directory.
+  Result<std::string, IoError> create_store_directory();
   // Returns an error if the caller must write no more: the backup is cancelled, or fills the disk of the node.
   IoResult check_progress() const;
-  // Adds the files of that folder. Requires: the store is closed.
+  // Adds the files of that directory. Requires: the store is closed.
   IoResult add_store();
   // Completes the backup and makes it durable.
   IoResult finish(BackupKind kind, std::string_view contents);
-  // Removes all files, and the folder if create() has made it.
+  // Removes all files, and the directory if create() has made it.
   void discard();
   std::uint64_t bytes() const { return bytes_; }
 
  private:
-  BackupWriter(std::string data_dir, std::string folder, bool is_new_folder, const std::atomic<bool>& is_cancelled)
+  BackupWriter(std::string data_dir, std::string directory, bool is_new_directory,
+               const std::atomic<bool>& is_cancelled)
       : data_dir_(std::move(data_dir)),
-        folder_(std::move(folder)),
-        is_new_folder_(is_new_folder),
+        directory_(std::move(directory)),
+        is_new_directory_(is_new_directory),
         is_cancelled_(&is_cancelled) {}
 
-  // Lists a file that is in the folder already.
+  // Lists a file that is in the directory already.
   IoResult add_written(const std::string& name);
 
   std::string data_dir_;
-  std::string folder_;
-  bool is_new_folder_;
+  std::string directory_;
+  bool is_new_directory_;
   const std::atomic<bool>* is_cancelled_;
   std::uint64_t free_limit_bytes_ = 0;
   std::string manifest_lines_;
   std::uint64_t bytes_ = 0;
 };
 
-// Whether the folder has the manifest of a backup. Does not read the other files.
-bool is_backup(const std::string& folder);
+// Whether the directory has the manifest of a backup. Does not read the other files.
+bool is_backup(const std::string& directory);
 
 // The first line of a backup's contents, from which list_backups() reads the time.
 std::string backup_heading(WallSeconds started_s, std::string_view node);
@@ -97,17 +98,17 @@ struct ListedBackup {
 inline constexpr std::size_t kListedBackupsMax = 1000;
 std::vector<ListedBackup> list_backups(const std::string& directory);
 
-// Fails if the folder contains backups, which operators easily pass in place of one. The error names the newest.
-IoResult refuse_parent_of_backups(const std::string& folder);
+// Fails if the directory contains backups, which operators easily pass in place of one. The error names the newest.
+IoResult refuse_parent_of_backups(const std::string& directory);
 
-// Removes the folder of a backup. If that is interrupted, the rest does not look like a complete one.
-IoResult remove_backup(const std::string& folder);
+// Removes the directory of a backup. If that is interrupted, the rest does not look like a complete one.
+IoResult remove_backup(const std::string& directory);
 
 // Reads all files of a backup. Returns IoErrorKind::corrupt if it is incomplete or damaged.
-Result<BackupDescription, IoError> check_backup(const std::string& folder);
+Result<BackupDescription, IoError> check_backup(const std::string& directory);
 
 // Copies a backup to a data directory, and gives the files to the owner of that directory. Fails without a change if
 // the backup is damaged, or the directory is in use or has data, also RabbitMQ's.
-Result<BackupDescription, IoError> restore_backup(const std::string& folder, const std::string& data_dir);
+Result<BackupDescription, IoError> restore_backup(const std::string& directory, const std::string& data_dir);
 
 }  // namespace warren::persist

@@ -7,8 +7,8 @@
 
 namespace warren::persist {
 
-// Fails if the data directory of a RabbitMQ node is `folder`, or is in it or in its folder "mnesia". The error names
-// that directory, and says what to do.
-IoResult refuse_rabbitmq_data(const std::string& folder);
+// Fails if the data directory of a RabbitMQ node is `directory`, or is in it or in its directory "mnesia". The error
+// names that directory, and says what to do.
+IoResult refuse_rabbitmq_data(const std::string& directory);
 
 }  // namespace warren::persist

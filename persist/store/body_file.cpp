@@ -36,12 +36,12 @@ IoError corrupt_error(const BodyLocation& value) {
 
 }  // namespace
 
-Result<BodyFile, IoError> BodyFile::open(Folder& folder) {
-  BodyFile bodies(folder);
-  const auto names = folder.list();
+Result<BodyFile, IoError> BodyFile::open(Directory& directory) {
+  BodyFile bodies(directory);
+  const auto names = directory.list();
   if (!names) return names.error();
   if (!std::ranges::binary_search(*names, kName)) return bodies;
-  auto file = folder.open(kName);
+  auto file = directory.open(kName);
   if (!file) return std::move(file.error());
   bodies.file_ = std::move(*file);
   bodies.pages_.grow(pages_for(bodies.file_->size()));
@@ -117,7 +117,7 @@ void BodyFile::write_staged() {
 
 IoResult BodyFile::write_staged_pieces() {
   if (!file_) {
-    auto file = folder_->create(kName, 0);
+    auto file = directory_->create(kName, 0);
     if (!file) return std::move(file.error());
     file_ = std::move(*file);
   }
@@ -162,7 +162,7 @@ IoResult BodyFile::read(const BodyLocation& at, ByteBuffer& value) const {
 IoError BodyFile::quarantine(const BodyLocation& value) const {
   IoError error = corrupt_error(value);
   const std::string name = fmt::format("damaged-{}-{}", kName, value.offset);
-  const IoResult copied = quarantine_bytes(*folder_, kName, value.offset, value.bytes, name);
+  const IoResult copied = quarantine_bytes(*directory_, kName, value.offset, value.bytes, name);
   error.message += copied ? "; copied to " + name : "; not copied: " + copied.error().message;
   return error;
 }

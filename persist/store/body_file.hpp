@@ -31,7 +31,7 @@ struct BodyLocation {
 class BodyFile {
  public:
   // Opens the file if it exists, and treats all its pages as free.
-  static Result<BodyFile, IoError> open(Folder& folder);
+  static Result<BodyFile, IoError> open(Directory& directory);
 
   // Marks the pages of these values as used. If two values overlap, of which one must be stale, it marks nothing and
   // returns both. Requires: nothing was added so far.
@@ -58,14 +58,14 @@ class BodyFile {
   std::uint64_t reusable_bytes() const;
 
  private:
-  explicit BodyFile(Folder& folder) : folder_(&folder) {}
+  explicit BodyFile(Directory& directory) : directory_(&directory) {}
   void stage(std::uint64_t page, const SplicedBytes& value);
   void stage_next(std::string_view piece);
   void write_staged();
   IoResult write_staged_pieces();
   void finish_shared_page();
 
-  Folder* folder_;
+  Directory* directory_;
   std::unique_ptr<File> file_;  // null until something is written
   FreePages pages_;
   std::unordered_map<std::uint64_t, std::uint32_t> values_in_page_;  // of pages with small values

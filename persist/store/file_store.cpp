@@ -46,14 +46,14 @@ FileStore::FileStore(const FileStoreSettings& settings, BodyFile bodies, std::un
 
 FileStore::~FileStore() = default;
 
-Result<std::unique_ptr<FileStore>, IoError> FileStore::open(Folder& folder, const std::string& path,
+Result<std::unique_ptr<FileStore>, IoError> FileStore::open(Directory& directory, const std::string& path,
                                                             const FileStoreSettings& settings) {
-  auto bodies = BodyFile::open(folder);
+  auto bodies = BodyFile::open(directory);
   if (!bodies) return std::move(bodies.error());
-  auto loaded = load_index(folder, path);
+  auto loaded = load_index(directory, path);
   if (!loaded) return std::move(loaded.error());
   std::unique_ptr<FileStore> store(
-      new FileStore(settings, std::move(*bodies), std::make_unique<LmdbIndex>(folder, path, std::move(*loaded))));
+      new FileStore(settings, std::move(*bodies), std::make_unique<LmdbIndex>(directory, path, std::move(*loaded))));
   if (IoResult outcome = store->restore_body_file(); !outcome) return std::move(outcome.error());
   store->messages_ = store->index_->repair(settings.read_only);
   if (settings.compact) store->body_file_.return_free_space();

@@ -34,9 +34,9 @@ struct FileStoreSettings {
 class FileStore final : public Store {
  public:
   // Reads the index, but no bodies, and repairs a damaged index. Damage is no error. Returns IoErrorKind::foreign for
-  // files of another version. Starts child processes and waits for them. Requires: `folder` is the directory at `path`,
-  // and outlives the store.
-  static Result<std::unique_ptr<FileStore>, IoError> open(Folder& folder, const std::string& path,
+  // files of another version. Starts child processes and waits for them. Requires: `directory` is the directory at
+  // `path`, and outlives the store.
+  static Result<std::unique_ptr<FileStore>, IoError> open(Directory& directory, const std::string& path,
                                                           const FileStoreSettings& settings);
   ~FileStore() override;
 

@@ -88,8 +88,8 @@ IndexFileStatus status_of(const SourceFile& source, std::uint64_t sequence) {
   return source.sequence() == sequence ? IndexFileStatus::current : IndexFileStatus::outdated;
 }
 
-Result<std::array<SourceFile, 2>, IoError> open_sources(Folder& folder, const std::string& path) {
-  const auto names = folder.list();
+Result<std::array<SourceFile, 2>, IoError> open_sources(Directory& directory, const std::string& path) {
+  const auto names = directory.list();
   if (!names) return names.error();
   if (std::ranges::binary_search(*names, "index-0") || std::ranges::binary_search(*names, "index-1"))
     return IoError{IoErrorKind::foreign,
@@ -98,7 +98,7 @@ Result<std::array<SourceFile, 2>, IoError> open_sources(Folder& folder, const st
   for (std::size_t i = 0; i < sources.size(); ++i) {
     sources[i].path = fmt::format("{}/{}", path, kIndexNames[i]);
     if (!std::ranges::binary_search(*names, kIndexNames[i])) continue;
-    if (auto file = folder.open(kIndexNames[i]))
+    if (auto file = directory.open(kIndexNames[i]))
       sources[i].file = std::move(*file);
     else
       sources[i].error = std::move(file.error());
@@ -108,8 +108,8 @@ Result<std::array<SourceFile, 2>, IoError> open_sources(Folder& folder, const st
 
 }  // namespace
 
-Result<LoadedIndex, IoError> load_index(Folder& folder, const std::string& path) {
-  auto sources = open_sources(folder, path);
+Result<LoadedIndex, IoError> load_index(Directory& directory, const std::string& path) {
+  auto sources = open_sources(directory, path);
   if (!sources) return std::move(sources.error());
   auto environment = LmdbEnvironment::create_in_memory();
   if (!environment) return std::move(environment.error());

@@ -32,7 +32,7 @@ struct LoadedIndex {
 
 // Loads the newest intact file. If there is none, it collects the intact records of both. Changes nothing. Errors: the
 // files are of another version (IoErrorKind::foreign), or a file that may be the only intact one cannot be read.
-// Requires: `folder` is the directory at `path`.
-Result<LoadedIndex, IoError> load_index(Folder& folder, const std::string& path);
+// Requires: `directory` is the directory at `path`.
+Result<LoadedIndex, IoError> load_index(Directory& directory, const std::string& path);
 
 }  // namespace warren::persist

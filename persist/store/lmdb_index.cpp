@@ -21,8 +21,8 @@ std::string damaged_name(std::string_view name, const LmdbEnvironment& replaceme
 
 }  // namespace
 
-LmdbIndex::LmdbIndex(Folder& folder, std::string path, LoadedIndex loaded)
-    : folder_(folder),
+LmdbIndex::LmdbIndex(Directory& directory, std::string path, LoadedIndex loaded)
+    : directory_(directory),
       path_(std::move(path)),
       has_loss_(loaded.has_loss),
       in_memory_(std::move(loaded.environment)),
@@ -48,7 +48,7 @@ std::vector<std::string> LmdbIndex::repair(bool is_read_only) {
     bool can_wait = in_memory_->used_bytes() <= kInMemoryBytesMax;
     for (std::size_t copy = 0; copy < found.size(); ++copy) {
       // The last commit may come from a process that was killed before its sync.
-      const auto file = folder_.open(kIndexNames[copy]);
+      const auto file = directory_.open(kIndexNames[copy]);
       can_wait &= found[copy] == IndexFileStatus::current && file && (*file)->sync();
     }
     if (!can_wait) outcome = replace_files();
@@ -62,7 +62,7 @@ std::vector<std::string> LmdbIndex::repair(bool is_read_only) {
         fmt::format("store: {} is corrupt, or a power failure interrupted its commit: {}", kIndexNames[copy],
                     outcome ? "restored" : "not restored yet: " + outcome.error().message);
     const std::string kept = damaged_name(kIndexNames[copy], *readable_);
-    if (outcome && folder_.open(kept)) line += "; the old file is kept as " + kept;
+    if (outcome && directory_.open(kept)) line += "; the old file is kept as " + kept;
     lines.push_back(std::move(line));
   }
   return lines;
@@ -94,17 +94,17 @@ IoResult LmdbIndex::replace_file(std::size_t copy) {
   if (!outcome && outcome.error().kind == IoErrorKind::no_space && has_fallback) {
     // The old file becomes the draft. Its space is never free, so no other program can take it.
     statuses_[copy] = IndexFileStatus::missing;
-    outcome = folder_.rename(name, kDraftName);
+    outcome = directory_.rename(name, kDraftName);
     if (outcome) outcome = write_draft(false);
   }
   if (outcome && statuses_[copy] == IndexFileStatus::damaged) {
     statuses_[copy] = IndexFileStatus::missing;
-    outcome = folder_.rename(name, damaged_name(name, *readable_));
+    outcome = directory_.rename(name, damaged_name(name, *readable_));
   }
-  if (outcome) outcome = folder_.rename(kDraftName, name);
+  if (outcome) outcome = directory_.rename(kDraftName, name);
   if (!outcome) return outcome;
   statuses_[copy] = IndexFileStatus::current;
-  auto file = folder_.open(name);
+  auto file = directory_.open(name);
   if (!file) return std::move(file.error());
   auto opened = LmdbEnvironment::open(fmt::format("{}/{}", path_, name), std::move(*file), readable_->summary());
   if (!opened) return std::move(opened.error());
@@ -116,17 +116,17 @@ IoResult LmdbIndex::replace_file(std::size_t copy) {
 
 bool LmdbIndex::can_overwrite(std::size_t copy) {
   if (statuses_[1 - copy] != IndexFileStatus::current) return false;
-  const auto file = folder_.open(kIndexNames[copy]);
+  const auto file = directory_.open(kIndexNames[copy]);
   return file && (*file)->size() >= readable_->used_bytes();
 }
 
 // Reuses the space of a draft that an earlier attempt has left.
 IoResult LmdbIndex::write_draft(bool needs_reserve) {
-  // Folder::create() would sync twice for a name that does not stay.
+  // Directory::create() would sync twice for a name that does not stay.
   const std::string path = fmt::format("{}/{}", path_, kDraftName);
   if (!FileDescriptor(::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0640)).is_open())
     return errno_error("create", path, errno);
-  auto draft = folder_.open(kDraftName);
+  auto draft = directory_.open(kDraftName);
   if (!draft) return std::move(draft.error());
   if (IoResult outcome = readable_->copy_to(**draft); !outcome) return outcome;
   if (IoResult outcome = readable_->reserve_space(**draft); !outcome && needs_reserve) return outcome;

@@ -26,8 +26,8 @@ namespace warren::persist {
 // One thread at a time calls the functions that change it. get() and scan() may run beside them.
 class LmdbIndex {
  public:
-  // Requires: `folder` is the directory at `path`, and outlives the index.
-  LmdbIndex(Folder& folder, std::string path, LoadedIndex loaded);
+  // Requires: `directory` is the directory at `path`, and outlives the index.
+  LmdbIndex(Directory& directory, std::string path, LoadedIndex loaded);
 
   // Erases a record that the loader has salvaged by mistake. Requires: before repair().
   IoResult discard(std::string key);
@@ -57,7 +57,7 @@ class LmdbIndex {
   void close_file(std::size_t copy, const IoError& why);
   void read_from(LmdbEnvironment& environment);
 
-  Folder& folder_;
+  Directory& directory_;
   const std::string path_;
   bool has_loss_;
 

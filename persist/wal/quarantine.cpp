@@ -28,25 +28,26 @@ IoResult copy(File& from, std::uint64_t offset, std::uint64_t bytes, File& to) {
 
 }  // namespace
 
-IoResult quarantine_bytes(Folder& folder, std::string_view file, std::uint64_t offset, std::uint64_t bytes,
+IoResult quarantine_bytes(Directory& directory, std::string_view file, std::uint64_t offset, std::uint64_t bytes,
                           const std::string& name) {
-  if (folder.open(name)) return Done{};
-  auto from = folder.open(file);
+  if (directory.open(name)) return Done{};
+  auto from = directory.open(file);
   if (!from) return std::move(from.error());
-  auto to = folder.create(name, bytes);
+  auto to = directory.create(name, bytes);
   if (!to) return std::move(to.error());
   IoResult outcome = copy(**from, offset, bytes, **to);
-  if (!outcome) (void)folder.remove(name);
+  if (!outcome) (void)directory.remove(name);
   return outcome;
 }
 
-std::string quarantine(Folder& folder, std::uint32_t shard, const WalCorruption& damage) {
+std::string quarantine(Directory& directory, std::uint32_t shard, const WalCorruption& damage) {
   std::string text = fmt::format("wal: shard {}: {} corrupt bytes at LSN {} ", shard, damage.end_lsn - damage.first_lsn,
                                  damage.first_lsn);
   if (damage.file.empty()) return text + "(file missing)";
   text += fmt::format("(file {}, offset {})", damage.file, damage.offset);
   const std::string name = fmt::format("damaged-{}-{}", shard, damage.first_lsn);
-  const IoResult saved = quarantine_bytes(folder, damage.file, damage.offset, damage.end_lsn - damage.first_lsn, name);
+  const IoResult saved =
+      quarantine_bytes(directory, damage.file, damage.offset, damage.end_lsn - damage.first_lsn, name);
   return text + (saved ? fmt::format("; copied to {}", name) : fmt::format("; not copied: {}", saved.error().message));
 }
 

@@ -24,8 +24,8 @@ struct AfterGap {
 
 class WalReader {
  public:
-  WalReader(Folder& folder, std::uint32_t shard, SegmentScan scan, const VisitBatch& visit)
-      : folder_(&folder), shard_(shard), scan_(std::move(scan)), visit_(&visit) {}
+  WalReader(Directory& directory, std::uint32_t shard, SegmentScan scan, const VisitBatch& visit)
+      : directory_(&directory), shard_(shard), scan_(std::move(scan)), visit_(&visit) {}
 
   Result<WalReport, IoError> read(WalStart start) {
     if (start.lsn != WalStart::kUnknown)
@@ -54,7 +54,7 @@ class WalReader {
   void rename_unreadable();
   void fill_tail(WalStart start);
 
-  Folder* folder_;
+  Directory* directory_;
   std::uint32_t shard_;
   SegmentScan scan_;
   const VisitBatch* visit_;
@@ -72,7 +72,7 @@ IoResult WalReader::read_batches() {
       continue;
     }
     if (next_lsn_ >= segment.header.first_lsn) {
-      if (IoResult outcome = segment_reader_.select(*folder_, segment); !outcome) return outcome;
+      if (IoResult outcome = segment_reader_.select(*directory_, segment); !outcome) return outcome;
       if (visit_next(segment)) continue;
       if (segment_reader_.error()) return *segment_reader_.error();
     }
@@ -116,7 +116,7 @@ Result<AfterGap, IoError> WalReader::scan_after_gap(std::size_t at) {
     const WalSegment& segment = segments()[i];
     after_gap.synced = std::max(after_gap.synced, segment.header.durable_lsn);
     if (next_lsn_ >= segment.bound) continue;
-    if (IoResult outcome = segment_reader_.select(*folder_, segment); !outcome) return std::move(outcome.error());
+    if (IoResult outcome = segment_reader_.select(*directory_, segment); !outcome) return std::move(outcome.error());
     std::uint64_t from = next_lsn_;
     while (const auto batch = segment_reader_.next_batch(from)) {
       from = batch->end_lsn;
@@ -151,7 +151,7 @@ std::uint64_t WalReader::report_damaged_part(std::uint64_t begin, std::uint64_t 
     damage.offset = offset;
     break;
   }
-  damage.text = quarantine(*folder_, shard_, damage);
+  damage.text = quarantine(*directory_, shard_, damage);
   report_.damage.push_back(std::move(damage));
   return report_.damage.back().end_lsn;
 }
@@ -165,7 +165,7 @@ void WalReader::rename_unreadable() {
     if (!keep)
       scan_.recycled.push_back(std::move(file));
     else
-      (void)folder_->rename(file.name, fmt::format("damaged-{}", file.name));
+      (void)directory_->rename(file.name, fmt::format("damaged-{}", file.name));
 }
 
 void WalReader::fill_tail(WalStart start) {
@@ -179,14 +179,15 @@ void WalReader::fill_tail(WalStart start) {
 
 }  // namespace
 
-Result<WalReport, IoError> read_wal(Folder& folder, std::uint32_t shard, WalStart start, const VisitBatch& visit) {
-  auto scan = scan_segments(folder, shard, start.segment);
+Result<WalReport, IoError> read_wal(Directory& directory, std::uint32_t shard, WalStart start,
+                                    const VisitBatch& visit) {
+  auto scan = scan_segments(directory, shard, start.segment);
   if (!scan) return std::move(scan.error());
-  return WalReader(folder, shard, std::move(*scan), visit).read(start);
+  return WalReader(directory, shard, std::move(*scan), visit).read(start);
 }
 
-Result<std::vector<std::uint32_t>, IoError> wal_shards(Folder& folder) {
-  auto names = folder.list();
+Result<std::vector<std::uint32_t>, IoError> wal_shards(Directory& directory) {
+  auto names = directory.list();
   if (!names) return std::move(names.error());
   std::set<std::uint32_t> shards;
   for (const std::string& name : *names)

@@ -23,9 +23,9 @@ using VisitBatch = std::function<void(BatchLocation place, std::string_view payl
 // - Anything else is an unfinished write. Reading ends there, even if a power failure has left later batches valid.
 //
 // Errors: the directory cannot be read, or belongs to a newer version. Needs memory for one large batch at most.
-Result<WalReport, IoError> read_wal(Folder& folder, std::uint32_t shard, WalStart start, const VisitBatch& visit);
+Result<WalReport, IoError> read_wal(Directory& directory, std::uint32_t shard, WalStart start, const VisitBatch& visit);
 
 // Shards that have WAL files, sorted.
-Result<std::vector<std::uint32_t>, IoError> wal_shards(Folder& folder);
+Result<std::vector<std::uint32_t>, IoError> wal_shards(Directory& directory);
 
 }  // namespace warren::persist

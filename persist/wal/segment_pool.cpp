@@ -7,8 +7,8 @@
 
 namespace warren::persist {
 
-Result<PooledFile, IoError> Preallocation::create(Folder& folder) const {
-  auto file = folder.create(name, bytes);
+Result<PooledFile, IoError> Preallocation::create(Directory& directory) const {
+  auto file = directory.create(name, bytes);
   if (!file) return std::move(file.error());
   return PooledFile{name, std::move(*file)};
 }
@@ -18,7 +18,7 @@ Result<PooledFile, IoError> SegmentPool::take() {
     PooledFile pooled = std::move(files_.back());
     files_.pop_back();
     if (pooled.file != nullptr) return pooled;
-    auto file = folder_->open(pooled.name);
+    auto file = directory_->open(pooled.name);
     // Skip a file that cannot be opened; creating a new one may still succeed.
     if (!file) continue;
     pooled.file = std::move(*file);
@@ -31,7 +31,7 @@ Result<PooledFile, IoError> SegmentPool::create(std::uint64_t bytes) {
   if (delegates_files_)
     return preallocation_error_.value_or(
         IoError{IoErrorKind::failed, "cannot write the WAL: it has no usable file yet"});
-  return Preallocation{next_name(), bytes}.create(*folder_);
+  return Preallocation{next_name(), bytes}.create(*directory_);
 }
 
 void SegmentPool::put(PooledFile pooled, std::uint64_t bytes) {
@@ -44,7 +44,7 @@ void SegmentPool::remove(const std::string& name) {
   if (delegates_files_)
     obsolete_.push_back(name);
   else
-    (void)folder_->remove(name);
+    (void)directory_->remove(name);
 }
 
 std::optional<Preallocation> SegmentPool::next_preallocation() {

@@ -25,14 +25,14 @@ struct Preallocation {
   std::uint64_t bytes = 0;
 
   // Thread-safe.
-  Result<PooledFile, IoError> create(Folder& folder) const;
+  Result<PooledFile, IoError> create(Directory& directory) const;
 };
 
 // The files of one WAL that can be reused, and the names of new files.
 class SegmentPool {
  public:
-  SegmentPool(Folder& folder, const WalSettings& settings, std::uint64_t next_slot)
-      : folder_(&folder), settings_(settings), next_file_number_(next_slot) {}
+  SegmentPool(Directory& directory, const WalSettings& settings, std::uint64_t next_slot)
+      : directory_(&directory), settings_(settings), next_file_number_(next_slot) {}
 
   std::size_t size() const { return files_.size(); }
 
@@ -61,7 +61,7 @@ class SegmentPool {
  private:
   std::string next_name();
 
-  Folder* folder_;
+  Directory* directory_;
   WalSettings settings_;
   std::uint64_t next_file_number_;
   bool is_preallocating_ = false;

@@ -13,11 +13,11 @@ constexpr std::uint64_t kWindowBytes = 1 << 20;
 
 }  // namespace
 
-IoResult SegmentReader::select(Folder& folder, const WalSegment& segment) {
+IoResult SegmentReader::select(Directory& directory, const WalSegment& segment) {
   if (segment_ == &segment) return Done{};
   segment_ = nullptr;
   window_.clear();
-  auto file = folder.open(segment.file.name);
+  auto file = directory.open(segment.file.name);
   if (!file) return std::move(file.error());
   file_ = std::move(*file);
   file_bytes_ = file_->size();

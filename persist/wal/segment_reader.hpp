@@ -31,7 +31,7 @@ struct BatchView {
 class SegmentReader {
  public:
   // Selects a segment, which must outlive its use.
-  IoResult select(Folder& folder, const WalSegment& segment);
+  IoResult select(Directory& directory, const WalSegment& segment);
 
   // The batch at this LSN, if it is valid and ends before the segment's bound. Requires: position >= header.first_lsn.
   std::optional<BatchView> batch_at(std::uint64_t position);

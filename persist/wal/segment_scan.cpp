@@ -25,10 +25,10 @@ IoResult check_header(const SegmentHeader& header, std::uint32_t shard, const st
 }
 
 // Adds one file to the scan.
-IoResult add_file(Folder& folder, SegmentFileName slot, SegmentNumber from, SegmentScan& scan) {
+IoResult add_file(Directory& directory, SegmentFileName slot, SegmentNumber from, SegmentScan& scan) {
   SegmentFile entry;
   entry.name = segment_file_name(slot);
-  auto file = folder.open(entry.name);
+  auto file = directory.open(entry.name);
   if (!file) return std::move(file.error());
   entry.bytes = (*file)->size();
   // With the first batch, which shows whether a file without a header was ever used.
@@ -64,15 +64,15 @@ void set_bounds(std::vector<WalSegment>& segments) {
 
 }  // namespace
 
-Result<SegmentScan, IoError> scan_segments(Folder& folder, std::uint32_t shard, SegmentNumber from) {
-  auto names = folder.list();
+Result<SegmentScan, IoError> scan_segments(Directory& directory, std::uint32_t shard, SegmentNumber from) {
+  auto names = directory.list();
   if (!names) return std::move(names.error());
   SegmentScan scan;
   for (const std::string& name : *names) {
     const auto slot = parse_segment_file_name(name);
     if (!slot || slot->shard != shard) continue;
     scan.next_file_number = std::max(scan.next_file_number, slot->file_number + std::uint64_t{1});
-    if (IoResult outcome = add_file(folder, *slot, from, scan); !outcome) return std::move(outcome.error());
+    if (IoResult outcome = add_file(directory, *slot, from, scan); !outcome) return std::move(outcome.error());
   }
   set_bounds(scan.segments);
   return scan;

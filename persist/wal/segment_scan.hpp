@@ -20,6 +20,6 @@ struct SegmentScan {
 };
 
 // Returns IoErrorKind::foreign for a file of a newer version or another shard.
-Result<SegmentScan, IoError> scan_segments(Folder& folder, std::uint32_t shard, SegmentNumber from);
+Result<SegmentScan, IoError> scan_segments(Directory& directory, std::uint32_t shard, SegmentNumber from);
 
 }  // namespace warren::persist

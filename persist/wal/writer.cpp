@@ -17,9 +17,9 @@ constexpr std::size_t kFreeBufferBytesMax = 4 << 20;
 
 constexpr std::uint64_t kPageBytes = 4096;
 
-IoResult make_durable(Folder& folder, const std::vector<SegmentFile>& files) {
+IoResult make_durable(Directory& directory, const std::vector<SegmentFile>& files) {
   for (const SegmentFile& live : files) {
-    auto file = folder.open(live.name);
+    auto file = directory.open(live.name);
     if (!file) return std::move(file.error());
     if (IoResult outcome = (*file)->sync(); !outcome) return outcome;
   }
@@ -49,16 +49,16 @@ std::uint32_t payload_crc_of(const SegmentHeader& segment, const SplicedBytes& b
 
 }  // namespace
 
-Result<WalWriter, IoError> WalWriter::open(Folder& folder, const WalSettings& settings, WalTail tail) {
+Result<WalWriter, IoError> WalWriter::open(Directory& directory, const WalSettings& settings, WalTail tail) {
   WARREN_CHECK(settings.segment_bytes >= 2 * kPageBytes && settings.segment_bytes % kPageBytes == 0,
                "a segment has space for its header and a batch");
-  if (IoResult outcome = make_durable(folder, tail.live); !outcome) return std::move(outcome.error());
-  return WalWriter(folder, settings, std::move(tail));
+  if (IoResult outcome = make_durable(directory, tail.live); !outcome) return std::move(outcome.error());
+  return WalWriter(directory, settings, std::move(tail));
 }
 
-WalWriter::WalWriter(Folder& folder, const WalSettings& settings, WalTail tail)
+WalWriter::WalWriter(Directory& directory, const WalSettings& settings, WalTail tail)
     : settings_(settings),
-      pool_(folder, settings, tail.next_file_number),
+      pool_(directory, settings, tail.next_file_number),
       salts_(settings.salt_seed ^ tail.next_segment << 32),
       live_(std::move(tail.live)),
       first_number_(tail.next_segment),

@@ -49,9 +49,9 @@ class SyncTask {
 class WalWriter {
  public:
   // Continues after the last batch that was read, in a new segment that the first append starts. First syncs the
-  // segments that were read: a process killed before its sync may have written them. Requires: the folder outlives the
-  // writer; settings.segment_bytes is a multiple of 4096 and at least 8192.
-  static Result<WalWriter, IoError> open(Folder& folder, const WalSettings& settings, WalTail tail);
+  // segments that were read: a process killed before its sync may have written them. Requires: the directory outlives
+  // the writer; settings.segment_bytes is a multiple of 4096 and at least 8192.
+  static Result<WalWriter, IoError> open(Directory& directory, const WalSettings& settings, WalTail tail);
 
   // A buffer for append(). The first kBatchHeaderBytes are reserved for the header; the caller appends the payload.
   // Buffers are recycled, which avoids allocations.
@@ -109,7 +109,7 @@ class WalWriter {
     std::uint64_t payload_bytes = 0;
   };
 
-  WalWriter(Folder& folder, const WalSettings& settings, WalTail tail);
+  WalWriter(Directory& directory, const WalSettings& settings, WalTail tail);
 
   IoResult write(UnsyncedBatch& retained, bool& new_segment);
   Result<PooledFile, IoError> take_file(std::uint64_t bytes);

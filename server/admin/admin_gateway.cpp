@@ -15,9 +15,9 @@
 #include "manage/secret/random.hpp"
 #include "server/admin/offload.hpp"
 #include "server/admin/request_failure.hpp"
+#include "server/auth/login_backends.hpp"
 #include "server/clocks.hpp"
 #include "server/log.hpp"
-#include "server/logins/login_backends.hpp"
 
 namespace warren::server {
 

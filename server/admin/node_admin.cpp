@@ -374,12 +374,12 @@ void NodeAdmin::apply_effects(cluster::MembershipEffects effects) {
     process_.restart();
   }
   if (!effects.removed_by.empty()) {
-    const std::string folder = absolute_data_dir(settings_);
+    const std::string directory = absolute_data_dir(settings_);
     process_.stop_with_error(fmt::format(
         "node {} was removed from its cluster, according to node {}. To rejoin as a new node, move its "
         "data directory {} elsewhere and start the node. If it held the only replica of a queue, the messages are "
         "still in that directory",
-        identity_.name, effects.removed_by, folder));
+        identity_.name, effects.removed_by, directory));
   }
   if (effects.has_left)
     log({fmt::format("controller: node {} has left its cluster, but the command that removed it did not complete; run "

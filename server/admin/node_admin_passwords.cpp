@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "server/admin/node_admin.hpp"
-#include "server/logins/password_hasher.hpp"
+#include "server/auth/password_hasher.hpp"
 #include "server/shard_thread.hpp"
 
 namespace warren::server {

@@ -12,7 +12,7 @@
 
 #include "base/ids.hpp"
 #include "broker/catalog/codec/definition_writes.hpp"
-#include "persist/cut_folder.hpp"
+#include "persist/cut_directory.hpp"
 #include "persist/store/file_store.hpp"
 #include "persist/wal/writer.hpp"
 #include "server/disk/disk_thread.hpp"
@@ -28,7 +28,7 @@ struct BackupNode {
   std::string data_dir;
   NodeId self;
   std::string name;
-  persist::Folder& wal_folder;
+  persist::Directory& wal_directory;
   persist::FileStore& store;
   DiskThread& store_thread;  // commits to the store
   const std::vector<std::unique_ptr<ShardThread>>& shards;

@@ -88,7 +88,7 @@ shard::BackupResponse BackupPart::cut(std::span<const shard::WantedQueue> wanted
   std::vector<shard::WalWindow> windows;
   for (std::size_t index = 0; index < at_cut->wal_ends.size(); ++index)
     windows.push_back({at_mark_->wal_ends[index], at_cut->wal_ends[index]});
-  persist::CutFolder wals(node_.wal_folder, std::move(at_cut->wal_files));
+  persist::CutDirectory wals(node_.wal_directory, std::move(at_cut->wal_files));
   auto queues = shard::read_cut(wals, node_.store, windows, wanted);
   if (!queues) return disk_failure(queues.error());
   auto bodies = node_.store.body_locations();

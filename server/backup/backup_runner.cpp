@@ -8,7 +8,7 @@
 
 #include "server/backup/cluster_backup.hpp"
 #include "server/backup/node_backup.hpp"
-#include "server/disk/folder_checks.hpp"
+#include "server/disk/directory_checks.hpp"
 #include "server/disk/node_disk.hpp"
 #include "server/resources/resource_monitor.hpp"
 
@@ -42,7 +42,7 @@ BackupRunner::BackupRunner(std::string data_dir, const cluster::NodeIdentity& id
     : node_{.data_dir = std::move(data_dir),
             .self = identity.self,
             .name = identity.name,
-            .wal_folder = disk.wal_folder(),
+            .wal_directory = disk.wal_directory(),
             .store = disk.store(),
             .store_thread = disk.writer(),
             .shards = shards},
@@ -72,21 +72,21 @@ void BackupRunner::start(manage::WriteBackup request, std::function<void(manage:
   });
 }
 
-std::string BackupRunner::back_up(const std::string& folder) {
+std::string BackupRunner::back_up(const std::string& directory) {
   if (is_running_.exchange(true)) return kBusyText;
-  const auto written = write({folder});
+  const auto written = write({directory});
   is_running_ = false;
   return written ? std::string() : written.error().message;
 }
 
 Result<JsonMap, persist::IoError> BackupRunner::write(const manage::WriteBackup& request) {
-  const std::string& folder = request.folder;
-  if (is_in_private_tmp(folder))
+  const std::string& directory = request.directory;
+  if (is_in_private_tmp(directory))
     return persist::IoError{persist::IoErrorKind::failed,
                             fmt::format("{} is in the service's private temporary directory, which systemd deletes "
                                         "when the service stops; use a directory such as /var/backups/warren",
-                                        folder)};
-  auto backup = persist::BackupWriter::create(node_.data_dir, folder, node_.is_cancelled);
+                                        directory)};
+  auto backup = persist::BackupWriter::create(node_.data_dir, directory, node_.is_cancelled);
   if (!backup) return backup.error();
   backup->set_free_limit(resources_.limits().disk_free_limit_bytes);
   const std::string began = persist::backup_heading(std::time(nullptr), node_.name);
@@ -99,8 +99,8 @@ Result<JsonMap, persist::IoError> BackupRunner::write(const manage::WriteBackup&
     return outcome.error();
   }
   const std::string message =
-      fmt::format("The {} in {} is {}: {} bytes.\n{}", request.is_node_only ? "single-node backup" : "backup", folder,
-                  request.skips_unavailable ? "written" : "complete", backup->bytes(), texts->summary);
+      fmt::format("The {} in {} is {}: {} bytes.\n{}", request.is_node_only ? "single-node backup" : "backup",
+                  directory, request.skips_unavailable ? "written" : "complete", backup->bytes(), texts->summary);
   return JsonMap{{"bytes", backup->bytes()}, {"message", message}};
 }
 

@@ -1,7 +1,7 @@
 // Decides when the next scheduled backup is due, and which old ones may go (docs/guides/backups.md). No I/O.
 //
-// The folder is the only state: each backup is named by its time and its cluster. So the schedule survives restarts,
-// and nodes that share a folder do not repeat each other's work.
+// The directory is the only state: each backup is named by its time and its cluster. So the schedule survives restarts,
+// and nodes that share a directory do not repeat each other's work.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@
 
 namespace warren::server {
 
-// An entry of the folder.
+// An entry of the directory.
 struct FoundBackup {
   std::string name;
   bool is_complete = false;

@@ -16,7 +16,7 @@
 namespace warren::server {
 namespace {
 
-// The folder is read again after this time at the latest, because operators and other nodes change it.
+// The directory is read again after this time at the latest, because operators and other nodes change it.
 constexpr std::int64_t kRereadMax_s = 60;
 // A failed backup is repeated after a random part of this time, or of half the interval if that is shorter. Only one
 // backup runs in a cluster at a time, so nodes that have collided must not try again together.
@@ -82,14 +82,15 @@ BackupSchedule BackupScheduler::read_schedule() {
 }
 
 bool BackupScheduler::back_up(const std::string& name) {
-  const std::string folder = fmt::format("{}/{}", settings_.directory, name);
-  // Nodes that share the directory choose the same name in the same second. Only the one that has made the folder may
-  // write there, because a backup that fails removes what it finds.
+  const std::string directory = fmt::format("{}/{}", settings_.directory, name);
+  // Nodes that share the directory choose the same name in the same second. Only the one that has made the directory
+  // may write there, because a backup that fails removes what it finds.
   std::error_code not_made;
-  const bool is_own = std::filesystem::create_directories(folder, not_made);
+  const bool is_own = std::filesystem::create_directories(directory, not_made);
   if (!is_own && !not_made) return false;
-  if (is_own) std::filesystem::permissions(folder, std::filesystem::perms::owner_all, not_made);
-  const std::string error = not_made ? fmt::format("cannot create {}: {}", folder, not_made.message()) : write_(folder);
+  if (is_own) std::filesystem::permissions(directory, std::filesystem::perms::owner_all, not_made);
+  const std::string error =
+      not_made ? fmt::format("cannot create {}: {}", directory, not_made.message()) : write_(directory);
   if (is_own && !error.empty()) remove(name);
   {
     const std::lock_guard lock(mutex_);
@@ -99,7 +100,7 @@ bool BackupScheduler::back_up(const std::string& name) {
     log({fmt::format("backup: the scheduled backup failed and will be retried: {}", error), LogLevel::notice});
     return false;
   }
-  log(fmt::format("backup: {} is complete", folder));
+  log(fmt::format("backup: {} is complete", directory));
   for (const std::string& outdated : read_schedule().outdated(read_clocks().wall_s))
     if (outdated != name) remove(outdated);
   return true;

@@ -15,8 +15,8 @@ namespace warren::server {
 
 class BackupScheduler {
  public:
-  // Backs the cluster up into a new folder. Returns an error text; empty: the backup is complete.
-  using Write = std::function<std::string(const std::string& folder)>;
+  // Backs the cluster up into a new directory. Returns an error text; empty: the backup is complete.
+  using Write = std::function<std::string(const std::string& directory)>;
 
   // `cluster`: its random number. Starts the thread. Requires: the settings have a directory.
   BackupScheduler(BackupSettings settings, std::uint64_t cluster, Write write);
@@ -28,7 +28,7 @@ class BackupScheduler {
 
  private:
   void run();
-  // Reads the folder, and updates the status.
+  // Reads the directory, and updates the status.
   BackupSchedule read_schedule();
   // Returns whether it has succeeded.
   bool back_up(const std::string& name);

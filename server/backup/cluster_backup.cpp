@@ -8,7 +8,7 @@
 #include <thread>
 #include <utility>
 
-#include "persist/disk/disk_folder.hpp"
+#include "persist/disk/disk_directory.hpp"
 #include "server/membership/identity_file.hpp"
 #include "shard/backup/obstacles.hpp"
 #include "shard/backup/record_stream.hpp"
@@ -225,9 +225,9 @@ ClusterBackupSummary BackupAttempt::summary() const {
 
 // The store is closed on return.
 persist::IoResult write_store(BackupAttempt& attempt, const persist::BackupWriter& backup, const std::string& path) {
-  const auto folder = persist::DiskFolder::open(path);
-  if (!folder) return folder.error();
-  const auto store = persist::FileStore::open(**folder, path, {});
+  const auto directory = persist::DiskDirectory::open(path);
+  if (!directory) return directory.error();
+  const auto store = persist::FileStore::open(**directory, path, {});
   if (!store) return store.error();
   return attempt.copy_to(**store, backup);
 }
@@ -259,7 +259,7 @@ Result<ClusterBackupSummary, persist::IoError> write_cluster_backup(const Backup
     attempt.reset();
     std::this_thread::sleep_for(std::chrono::milliseconds(random_identity() % kAttemptPauseMax_ms));
   }
-  const auto path = backup.create_store_folder();
+  const auto path = backup.create_store_directory();
   if (!path) return path.error();
   if (persist::IoResult written = write_store(*attempt, backup, *path); !written) return std::move(written.error());
   if (!attempt->obstacles().empty()) return lacking(node, attempt->obstacles(), skips_unavailable);

@@ -17,7 +17,7 @@
 #include "persist/disk/backup.hpp"
 #include "persist/disk/rabbitmq_data.hpp"
 #include "server/clocks.hpp"
-#include "server/disk/folder_checks.hpp"
+#include "server/disk/directory_checks.hpp"
 #include "server/log.hpp"
 #include "server/membership/identity_file.hpp"
 #include "shard/storage/log_entries.hpp"
@@ -37,7 +37,7 @@ Value or_throw(Result<Value, persist::IoError> result) {
   return std::move(*result);
 }
 
-void make_folder(const std::string& path) {
+void make_directory(const std::string& path) {
   std::error_code made;
   std::filesystem::create_directories(path, made);
   if (made) throw std::runtime_error(fmt::format("cannot create the data directory {}: {}", path, made.message()));
@@ -45,18 +45,21 @@ void make_folder(const std::string& path) {
     throw std::runtime_error(fmt::format("the data directory {} is not writable: {}", path, std::strerror(errno)));
 }
 
-// In a container, the volume and the folder `mnesia` look like the data directory, but that is one level further down.
+// In a container, the volume and the directory `mnesia` look like the data directory, but that is one level further
+// down.
 void refuse_misplaced_restore(const Settings& settings) {
   std::error_code ignored;
-  const auto has_store = [&](const std::filesystem::path& folder) { return is_directory(folder / "store", ignored); };
+  const auto has_store = [&](const std::filesystem::path& directory) {
+    return is_directory(directory / "store", ignored);
+  };
   if (has_store(settings.data_dir)) return;
   const std::filesystem::path base = (std::filesystem::path(settings.data_base_dir) / "").parent_path();
-  for (const std::filesystem::path& folder : {base, base.parent_path()})
-    if (has_store(folder))
+  for (const std::filesystem::path& directory : {base, base.parent_path()})
+    if (has_store(directory))
       throw std::runtime_error(
           fmt::format("{} contains restored data, but this node's data directory is {}. Remove that data and restore "
                       "the backup into the data directory",
-                      folder.string(), settings.data_dir));
+                      directory.string(), settings.data_dir));
 }
 
 void refuse_foreign_data(const Settings& settings) {
@@ -73,19 +76,19 @@ void refuse_foreign_data(const Settings& settings) {
   or_throw(persist::refuse_rabbitmq_data(is_in_base ? settings.data_base_dir : settings.data_dir));
 }
 
-std::uint64_t segment_bytes(const std::string& folder) {
+std::uint64_t segment_bytes(const std::string& directory) {
   std::error_code error;
-  const std::filesystem::space_info space = std::filesystem::space(folder, error);
+  const std::filesystem::space_info space = std::filesystem::space(directory, error);
   const std::uint64_t share = error ? kSegmentBytesMax : space.capacity / kSegmentsPerDisk;
   return std::clamp(share, kSegmentBytesMin, kSegmentBytesMax) / kPageBytes * kPageBytes;
 }
 
 // The cluster has continued since the backup.
-void distrust_backup(const std::string& folder, shard::RecoveredNode& recovered) {
-  std::optional<IdentityOnDisk> stored = read_identity(folder);
+void distrust_backup(const std::string& directory, shard::RecoveredNode& recovered) {
+  std::optional<IdentityOnDisk> stored = read_identity(directory);
   if (!stored)
     throw std::runtime_error(
-        fmt::format("the restore to {} was interrupted: empty that directory and restore again", folder));
+        fmt::format("the restore to {} was interrupted: empty that directory and restore again", directory));
   broker::Catalog catalog;
   recovered.catalog_image->restore(catalog);
   if (catalog.node_count() == 1 && !shard::has_other_members(recovered.raft_state)) {
@@ -99,46 +102,46 @@ void distrust_backup(const std::string& folder, shard::RecoveredNode& recovered)
     recovered.log.emplace_back(
         "recovery: the data was restored from a backup; this node is waiting for its peers or for force_boot");
   }
-  if (const auto written = write_identity(folder, *stored); !written) throw std::runtime_error(written.error());
+  if (const auto written = write_identity(directory, *stored); !written) throw std::runtime_error(written.error());
 }
 
 // Only a disc node stores an applied state. A ram node has one if it ended in the middle of its force_boot.
-void finish_conversion(const std::string& folder, const shard::RecoveredNode& recovered) {
+void finish_conversion(const std::string& directory, const shard::RecoveredNode& recovered) {
   if (!recovered.raft_state.contains(raft::record_key(RaftStateTag::applied))) return;
-  const std::optional<IdentityOnDisk> stored = read_identity(folder);
+  const std::optional<IdentityOnDisk> stored = read_identity(directory);
   if (!stored || stored->identity.kind != broker::NodeKind::ram) return;
-  if (const auto written = write_disc_identity(folder); !written) throw std::runtime_error(written.error());
+  if (const auto written = write_disc_identity(directory); !written) throw std::runtime_error(written.error());
 }
 
 }  // namespace
 
 NodeDisk::NodeDisk(const Settings& settings) : settings_(settings) {
-  const std::string& folder = settings.data_dir;
+  const std::string& directory = settings.data_dir;
   refuse_foreign_data(settings);
-  make_folder(folder);
-  if (is_in_private_tmp(folder))
-    log(fault_line(
-        LastingFault::data_folder_temporary,
-        fmt::format("storage: systemd will delete the data directory {} when the service stops (PrivateTmp)", folder),
-        LogLevel::warning));
-  lock_ = std::make_unique<persist::FolderLock>(or_throw(persist::FolderLock::take(folder)));
-  if (const std::optional<IdentityOnDisk> stored = read_identity(folder)) {
+  make_directory(directory);
+  if (is_in_private_tmp(directory))
+    log(fault_line(LastingFault::data_directory_temporary,
+                   fmt::format("storage: systemd will delete the data directory {} when the service stops (PrivateTmp)",
+                               directory),
+                   LogLevel::warning));
+  lock_ = std::make_unique<persist::DirectoryLock>(or_throw(persist::DirectoryLock::take(directory)));
+  if (const std::optional<IdentityOnDisk> stored = read_identity(directory)) {
     if (!stored->error.empty()) log({stored->error, LogLevel::error});
     if (stored->erase_data) {
-      erase_data_files(folder);
-      manage::remove_boot_request(folder);
+      erase_data_files(directory);
+      manage::remove_boot_request(directory);
       finish_restore();
     }
     if (stored->is_join_abandoned()) {
-      erase_identity(folder);
+      erase_identity(directory);
     } else if (stored->erase_data || !stored->error.empty()) {
-      if (const Result<Done, std::string> written = write_identity(folder, {stored->identity}); !written)
+      if (const Result<Done, std::string> written = write_identity(directory, {stored->identity}); !written)
         throw std::runtime_error(written.error());
     }
   }
-  wal_folder_ = or_throw(persist::DiskFolder::open(folder + "/journal"));
-  store_folder_ = or_throw(persist::DiskFolder::open(folder + "/store"));
-  store_ = or_throw(persist::FileStore::open(*store_folder_, folder + "/store", {.compact = settings.compact}));
+  wal_directory_ = or_throw(persist::DiskDirectory::open(directory + "/journal"));
+  store_directory_ = or_throw(persist::DiskDirectory::open(directory + "/store"));
+  store_ = or_throw(persist::FileStore::open(*store_directory_, directory + "/store", {.compact = settings.compact}));
   writer_ = std::make_unique<DiskThread>();
   store_writer_ = std::make_unique<StoreWriter>(*store_, *writer_, monitor_);
   reader_ = std::make_unique<DiskThread>();
@@ -176,7 +179,7 @@ shard::RecoveredNode NodeDisk::recover(ShardIndex shards) {
     identity = {stored->identity.self, stored->identity.generation, is_restored(),
                 !stored->identity.known_nodes.empty()};
   shard::RecoveredNode recovered =
-      or_throw(shard::recover(*wal_folder_, *store_, shards, storage_settings(shards), read_clocks(), identity));
+      or_throw(shard::recover(*wal_directory_, *store_, shards, storage_settings(shards), read_clocks(), identity));
   finish_conversion(settings_.data_dir, recovered);
   for (std::string& line : std::exchange(recovered.log, {}))
     log(fault_line(LastingFault::data_damaged, std::move(line), LogLevel::warning));
@@ -199,7 +202,7 @@ persist::WalWriter NodeDisk::open_wal(ShardIndex shard, persist::WalTail tail) {
   settings.segment_bytes = segment_bytes(settings_.data_dir);
   settings.first_segment_bytes = std::min<std::uint64_t>(settings.segment_bytes, 2 << 20);
   settings.salt_seed = manage::random_value<std::uint64_t>();
-  return or_throw(persist::WalWriter::open(*wal_folder_, settings, std::move(tail)));
+  return or_throw(persist::WalWriter::open(*wal_directory_, settings, std::move(tail)));
 }
 
 }  // namespace warren::server

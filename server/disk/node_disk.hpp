@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "persist/disk/disk_folder.hpp"
+#include "persist/disk/disk_directory.hpp"
 #include "persist/store/file_store.hpp"
 #include "persist/wal/writer.hpp"
 #include "server/disk/disk_thread.hpp"
@@ -32,7 +32,7 @@ class NodeDisk {
   // Free space inside the store, which it uses before its file grows. Callable from any thread.
   std::uint64_t reusable_bytes() const { return store_->reusable_bytes(); }
 
-  persist::Folder& wal_folder() { return *wal_folder_; }
+  persist::Directory& wal_directory() { return *wal_directory_; }
   persist::FileStore& store() { return *store_; }
   // Starts the thread at the first call. Requires: on the thread of that shard, after recover().
   DiskThread& syncer(ShardIndex shard);
@@ -53,9 +53,9 @@ class NodeDisk {
 
  private:
   const Settings& settings_;
-  std::unique_ptr<persist::FolderLock> lock_;
-  std::unique_ptr<persist::DiskFolder> wal_folder_;
-  std::unique_ptr<persist::DiskFolder> store_folder_;
+  std::unique_ptr<persist::DirectoryLock> lock_;
+  std::unique_ptr<persist::DiskDirectory> wal_directory_;
+  std::unique_ptr<persist::DiskDirectory> store_directory_;
   std::unique_ptr<persist::FileStore> store_;
   DiskMonitor monitor_;
   std::unique_ptr<StoreWriter> store_writer_;         // outlives its thread

@@ -178,21 +178,22 @@ void ShardDisk::preallocate_segment() {
   if (!preallocation) return;
   ++running_jobs_;
   // Zeros help short syncs only, and would take half of the disk's bandwidth from long ones.
-  disk_.wal_file_thread().post(
-      [this, preallocation = *preallocation, wants_zeros = bytes_per_sync_ <= kInlineSyncBytesMax] {
-        auto file =
-            std::make_shared<Result<persist::PooledFile, persist::IoError>>(preallocation.create(disk_.wal_folder()));
-        if (file->ok() && wants_zeros) prepare_for_short_syncs(*file->value().file, preallocation.bytes);
-        asio::post(context_, [this, file] {
-          --running_jobs_;
-          wal_.add_preallocated(std::move(*file));
-        });
-      });
+  disk_.wal_file_thread().post([this, preallocation = *preallocation,
+                                wants_zeros = bytes_per_sync_ <= kInlineSyncBytesMax] {
+    auto file =
+        std::make_shared<Result<persist::PooledFile, persist::IoError>>(preallocation.create(disk_.wal_directory()));
+    if (file->ok() && wants_zeros) prepare_for_short_syncs(*file->value().file, preallocation.bytes);
+    asio::post(context_, [this, file] {
+      --running_jobs_;
+      wal_.add_preallocated(std::move(*file));
+    });
+  });
 }
 
 void ShardDisk::remove_obsolete_files() {
   for (std::string& name : wal_.take_obsolete_files())
-    disk_.wal_file_thread().post([&folder = disk_.wal_folder(), name = std::move(name)] { (void)folder.remove(name); });
+    disk_.wal_file_thread().post(
+        [&directory = disk_.wal_directory(), name = std::move(name)] { (void)directory.remove(name); });
 }
 
 void ShardDisk::on_wal_error() {

@@ -30,17 +30,17 @@ Result<Done, std::string> replace_file(const std::string& path, const std::strin
   return Done{};
 }
 
-void sync_folder(const std::string& path) {
-  const int folder = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (folder < 0) return;
-  ::fsync(folder);
-  ::close(folder);
+void sync_directory(const std::string& path) {
+  const int directory = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (directory < 0) return;
+  ::fsync(directory);
+  ::close(directory);
 }
 
 void save_discarded_definitions(const shard::SavedFile& file) {
   if (const Result<Done, std::string> written = replace_file(file.path, file.contents); !written)
     log(fault_line(LastingFault::split_brain, "partition: the discarded definitions are lost: " + written.error()));
-  sync_folder(std::filesystem::path(file.path).parent_path());
+  sync_directory(std::filesystem::path(file.path).parent_path());
 }
 
 void report_discarded_definitions(const std::string& data_dir) {

@@ -11,10 +11,10 @@ namespace warren::server {
 // Describes `errno` after a failed call: "cannot create PATH: No space left on device".
 std::string file_error(const char* what, const std::string& path);
 
-// Replaces the file atomically with one that only its owner can read. The new name is durable after sync_folder().
+// Replaces the file atomically with one that only its owner can read. The new name is durable after sync_directory().
 // Returns an error that names the file.
 Result<Done, std::string> replace_file(const std::string& path, const std::string& text);
-void sync_folder(const std::string& path);
+void sync_directory(const std::string& path);
 
 // Makes the definitions that a split brain has discarded durable, or logs why that failed.
 void save_discarded_definitions(const shard::SavedFile& file);

@@ -9,10 +9,10 @@
 
 #include "base/base64.hpp"
 #include "broker/access/login_token.hpp"
+#include "server/auth/login_backends.hpp"
+#include "server/auth/sealing.hpp"
 #include "server/clocks.hpp"
 #include "server/log.hpp"
-#include "server/logins/login_backends.hpp"
-#include "server/logins/sealing.hpp"
 
 namespace warren::server {
 

@@ -76,7 +76,7 @@ std::string cookie_name(const RequestHeader& request) {
   return fmt::format("warren_login{}", has_port ? host.substr(end + 1) : "");
 }
 
-// Without a path the cookie belongs to the folder of the request, also behind a proxy (RFC 6265, 5.1.4).
+// Without a path the cookie belongs to the directory of the request, also behind a proxy (RFC 6265, 5.1.4).
 std::string cookie_header(std::string_view token, const RequestHeader& request, const HttpListenerSettings& settings) {
   return fmt::format("{}={}; Max-Age={}; HttpOnly; SameSite=Strict{}", cookie_name(request), token,
                      token.empty() ? 0 : settings.login_lifetime_s,

@@ -68,8 +68,8 @@ bool LogFile::write(std::string_view line) {
 
 bool LogFile::open() {
   std::error_code ignored;
-  if (const std::filesystem::path folder = std::filesystem::path(path_).parent_path(); !folder.empty())
-    std::filesystem::create_directories(folder, ignored);
+  if (const std::filesystem::path directory = std::filesystem::path(path_).parent_path(); !directory.empty())
+    std::filesystem::create_directories(directory, ignored);
   descriptor_ = ::open(path_.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, kLogFileMode);
   struct stat status {};
   if (descriptor_ < 0 || ::fstat(descriptor_, &status) != 0) {

@@ -149,7 +149,7 @@ Result<Done, std::string> write_identity(const std::string& data_dir, const Stor
   for (const char* ending : {"", kCopySuffix})
     if (Result<Done, std::string> written = replace_file(identity_path(data_dir) + ending, text); !written)
       return written;
-  sync_folder(data_dir);
+  sync_directory(data_dir);
   return Done{};
 }
 
@@ -182,7 +182,7 @@ void erase_identity(const std::string& data_dir) {
     const std::string path = identity_path(data_dir) + ending;
     if (::unlink(path.c_str()) != 0 && errno != ENOENT) throw std::runtime_error(file_error("cannot remove", path));
   }
-  sync_folder(data_dir);
+  sync_directory(data_dir);
 }
 
 std::uint64_t random_identity() { return manage::random_value<std::uint64_t>() | 1; }

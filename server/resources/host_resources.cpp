@@ -18,8 +18,8 @@ std::uint64_t page_bytes() { return static_cast<std::uint64_t>(::sysconf(_SC_PAG
 
 constexpr std::uint64_t kUnlimited = std::numeric_limits<std::uint64_t>::max();
 
-// Returns the limit that one cgroup sets by itself, given its folder; kUnlimited: none.
-using LimitReader = std::uint64_t (*)(const std::string& folder);
+// Returns the limit that one cgroup sets by itself, given its directory; kUnlimited: none.
+using LimitReader = std::uint64_t (*)(const std::string& directory);
 
 // The file holds a number, or "max" or -1 for no limit.
 std::uint64_t read_limit(const std::string& file) {
@@ -88,19 +88,19 @@ std::uint64_t listed_memory_bytes(std::istream& summary) {
 }
 
 std::uint64_t cgroup_memory_limit_bytes(std::istream& groups, const std::string& mount) {
-  const auto version_1 = [](const std::string& folder) { return read_limit(folder + "/memory.limit_in_bytes"); };
-  const auto version_2 = [](const std::string& folder) { return read_limit(folder + "/memory.max"); };
+  const auto version_1 = [](const std::string& directory) { return read_limit(directory + "/memory.limit_in_bytes"); };
+  const auto version_2 = [](const std::string& directory) { return read_limit(directory + "/memory.max"); };
   return cgroup_limit(groups, mount, "memory", version_1, version_2);
 }
 
 std::uint64_t cgroup_cores_limit(std::istream& groups, const std::string& mount) {
-  const auto version_1 = [](const std::string& folder) {
-    return cores_of(read_limit(folder + "/cpu.cfs_quota_us"), read_limit(folder + "/cpu.cfs_period_us"));
+  const auto version_1 = [](const std::string& directory) {
+    return cores_of(read_limit(directory + "/cpu.cfs_quota_us"), read_limit(directory + "/cpu.cfs_period_us"));
   };
-  const auto version_2 = [](const std::string& folder) {
+  const auto version_2 = [](const std::string& directory) {
     std::uint64_t quota = 0;
     std::uint64_t period = 0;
-    return std::ifstream(folder + "/cpu.max") >> quota >> period ? cores_of(quota, period) : kUnlimited;
+    return std::ifstream(directory + "/cpu.max") >> quota >> period ? cores_of(quota, period) : kUnlimited;
   };
   return cgroup_limit(groups, mount, "cpu", version_1, version_2);
 }
@@ -109,9 +109,9 @@ std::uint64_t memory_resident_bytes() { return statm_bytes(1); }
 
 std::uint64_t memory_mapped_bytes() { return statm_bytes(2); }
 
-std::uint64_t disk_free_bytes(const std::string& folder) {
+std::uint64_t disk_free_bytes(const std::string& directory) {
   std::error_code error;
-  const std::filesystem::space_info space = std::filesystem::space(folder, error);
+  const std::filesystem::space_info space = std::filesystem::space(directory, error);
   return error ? 0 : space.available;
 }
 

@@ -25,7 +25,7 @@ std::uint64_t memory_resident_bytes();
 std::uint64_t memory_mapped_bytes();
 
 // Returns the space available to the process on the file system of the directory, or 0 on error.
-std::uint64_t disk_free_bytes(const std::string& folder);
+std::uint64_t disk_free_bytes(const std::string& directory);
 
 // Identifies this boot of the operating system. Never 0.
 std::uint64_t boot_id();

@@ -25,7 +25,7 @@ void add_missing_file_notice(std::string_view variable, std::string_view path, S
   settings.notices.push_back(fmt::format("RABBITMQ_{} has no effect: there is no file {}", variable, path));
 }
 
-// Without a suffix, the name may also be that of a folder.
+// Without a suffix, the name may also be that of a directory.
 bool has_config_suffix(const std::string& path) { return path.ends_with(".conf") || path.ends_with(".config"); }
 
 // The main file may be named without its suffix, and may exist in both formats.
@@ -36,7 +36,7 @@ std::vector<std::string> main_paths(const std::string& named) {
   return {named, named + ".conf", named + ".config"};
 }
 
-// Returns the files of conf.d. The variable has a folder, a file or a pattern.
+// Returns the files of conf.d. The variable has a directory, a file or a pattern.
 std::vector<std::string> overlay_paths(const SettingsSource& source, Environment& environment, Settings& settings) {
   const std::string place = companion_path(environment, "CONFIG_FILES", "conf.d", settings);
   if (place.empty()) return {};

@@ -100,7 +100,7 @@ std::string complete_sign_on(Settings& settings) {
 
 // RabbitMQ has the same defaults, but any program that listens there would decide on access.
 void note_default_urls(Settings& settings) {
-  const logins::ServiceUrls& urls = settings.logins.http.urls;
+  const auth::ServiceUrls& urls = settings.logins.http.urls;
   const bool has_permissions = std::ranges::any_of(
       settings.session.logins.chain, [](const access::ChainEntry& one) { return one.authz.backend == Backend::http; });
   for (const auto& [name, url] :
@@ -111,7 +111,7 @@ void note_default_urls(Settings& settings) {
 }
 
 // With a constant name for the bind, the password of one entry would be valid for every user name.
-bool binds_by_user_name(const logins::LdapRules& rules) {
+bool binds_by_user_name(const auth::LdapRules& rules) {
   const std::string& pattern = rules.user_bind_pattern.empty() ? rules.user_dn_pattern : rules.user_bind_pattern;
   return pattern.find("${username}") != pattern.npos || pattern.find("${ad_user}") != pattern.npos;
 }
@@ -125,7 +125,7 @@ std::string check_ldap(const LdapSettings& ldap) {
     return "auth_ldap.dn_lookup_attribute requires auth_ldap.dn_lookup_base";
   for (const auto& [name, account] :
        {std::pair{"dn_lookup_bind", &ldap.rules.dn_lookup_account}, {"other_bind", &ldap.rules.query_account}})
-    if (account->kind == logins::SearchAccount::Kind::service && (account->dn.empty() || account->password.empty()))
+    if (account->kind == auth::SearchAccount::Kind::service && (account->dn.empty() || account->password.empty()))
       return fmt::format("auth_ldap.{} requires both user_dn and password", name);
   return {};
 }
@@ -139,7 +139,7 @@ std::string OauthSettings::metadata_url(std::string_view issuer) const {
   if (path.starts_with('/')) path.remove_prefix(1);
   std::string fields;
   for (const auto& [name, value] : discovery_fields) append_form_field(fields, name, value);
-  return logins::with_query(fmt::format("{}/{}", issuer, path), fields);
+  return auth::with_query(fmt::format("{}/{}", issuer, path), fields);
 }
 
 std::string complete_logins(Settings& settings) {

@@ -9,13 +9,13 @@
 #include <utility>
 #include <vector>
 
+#include "auth/answer_cache.hpp"
+#include "auth/http_service.hpp"
+#include "auth/ldap/rules.hpp"
+#include "auth/oauth/provider.hpp"
+#include "auth/oauth/token.hpp"
 #include "base/secret.hpp"
 #include "base/time.hpp"
-#include "logins/answer_cache.hpp"
-#include "logins/http_service.hpp"
-#include "logins/ldap/rules.hpp"
-#include "logins/oauth/provider.hpp"
-#include "logins/oauth/token.hpp"
 #include "shovel/definitions/uri.hpp"
 
 namespace warren::server {
@@ -31,10 +31,10 @@ struct BackendTlsSettings {
 
 // auth_oauth2.*
 struct OauthSettings {
-  logins::TokenRules tokens = {};
+  auth::TokenRules tokens = {};
   std::map<std::string, Secret> signing_keys = {};  // by id: a file, or the key itself as PEM or JWK
   // A URL that is set here replaces the discovered one. With `keys_url`, tokens need no discovery.
-  logins::ProviderMetadata provider = {};
+  auth::ProviderMetadata provider = {};
   std::string discovery_path = ".well-known/openid-configuration";
   std::map<std::string, std::string> discovery_fields = {};
   std::vector<std::string> accepted_issuers = {};  // beside the discovered one
@@ -48,14 +48,14 @@ struct OauthSettings {
 struct SignOnSettings {
   bool is_enabled = false;
   bool hides_password_form = true;
-  logins::SignOnClient client = {};
+  auth::SignOnClient client = {};
   std::string provider_url = {};  // empty: auth_oauth2.issuer
   std::string metadata_url = {};  // empty: it follows from that
 };
 
 // auth_http.*
 struct HttpServiceSettings {
-  logins::ServiceUrls urls = {};
+  auth::ServiceUrls urls = {};
   bool uses_post = false;
   Instant request_timeout_ms = kBackendTimeout_ms;
   Instant connection_timeout_ms = kBackendTimeout_ms;
@@ -64,7 +64,7 @@ struct HttpServiceSettings {
 
 // auth_ldap.*
 struct LdapSettings {
-  logins::LdapRules rules = {};
+  auth::LdapRules rules = {};
   std::vector<std::string> servers = {};
   std::uint16_t port = 389;
   bool uses_tls = false;  // from the first byte
@@ -94,7 +94,7 @@ struct LoginSettings {
   SignOnSettings sign_on = {};
   HttpServiceSettings http = {};
   LdapSettings ldap = {};
-  logins::CacheRules cache = {};
+  auth::CacheRules cache = {};
 };
 
 // Sets the chain of backends, and checks that each has what it needs. Returns an error message, or an empty text.

@@ -43,7 +43,7 @@ struct Settings {
   std::string
       pid_file;  // RABBITMQ_PID_FILE, or beside the data in data_base_dir; empty: only that of the run directory
   bool checks_config = false;    // only checks the configuration
-  std::string definitions_file;  // load_definitions: a file or a folder
+  std::string definitions_file;  // load_definitions: a file or a directory
   bool skips_unchanged_definitions = false;
   std::uint64_t memory_total_bytes = 0;  // zero: that of the host
   double memory_watermark_relative = 0.6;

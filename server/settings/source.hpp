@@ -16,8 +16,8 @@ struct SettingsSource {
   std::function<FileContent(const std::string& path)> read_file = [](const std::string& path) -> FileContent {
     return FileError{FileError::Kind::missing, "cannot read " + path};
   };
-  // Returns the paths of the files in a folder; none if there is no such folder.
-  std::function<std::vector<std::string>(const std::string& path)> list_folder = [](const std::string&) {
+  // Returns the paths of the files in a directory; none if there is no such directory.
+  std::function<std::vector<std::string>(const std::string& path)> list_directory = [](const std::string&) {
     return std::vector<std::string>();
   };
   // As std::getenv.
@@ -32,7 +32,7 @@ struct SettingsSource {
   FileContent read_text(const std::string& path) const { return to_user_text(read_file(path), path); }
 };
 
-// Returns the path of a file in the folder of another one. An absolute name stays as it is.
+// Returns the path of a file in the directory of another one. An absolute name stays as it is.
 std::string path_beside(std::string_view path, std::string_view name);
 
 bool has_wildcard(std::string_view pattern);

@@ -25,7 +25,7 @@ class CutReader {
   }
 
   persist::IoResult read_store(persist::Store& store);
-  persist::IoResult read_wal(persist::Folder& wals, std::uint32_t shard, WalWindow window);
+  persist::IoResult read_wal(persist::Directory& wals, std::uint32_t shard, WalWindow window);
   CutQueues take();
 
  private:
@@ -79,7 +79,7 @@ persist::IoResult CutReader::read_store(persist::Store& store) {
   return outcome;
 }
 
-persist::IoResult CutReader::read_wal(persist::Folder& wals, std::uint32_t shard, WalWindow window) {
+persist::IoResult CutReader::read_wal(persist::Directory& wals, std::uint32_t shard, WalWindow window) {
   const Checkpoint& checkpoint = checkpoints_[shard];
   persist::WalStart start(checkpoint.segment, checkpoint.position);
   // All of it was written, so each gap is damage.
@@ -139,7 +139,7 @@ persist::FileEnds written_files(const persist::WalWriter& wal) {
   return ends;
 }
 
-Result<CutQueues, persist::IoError> read_cut(persist::Folder& wals, persist::Store& store,
+Result<CutQueues, persist::IoError> read_cut(persist::Directory& wals, persist::Store& store,
                                              std::span<const WalWindow> windows, std::span<const WantedQueue> wanted) {
   CutReader reader(wanted);
   persist::IoResult outcome = reader.read_store(store);

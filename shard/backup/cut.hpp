@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "broker/queue/storage/types.hpp"
-#include "persist/cut_folder.hpp"
+#include "persist/cut_directory.hpp"
 #include "persist/file.hpp"
 #include "persist/store.hpp"
 #include "persist/wal/writer.hpp"
@@ -41,7 +41,7 @@ persist::FileEnds written_files(const persist::WalWriter& wal);
 // by shard.
 // Requires: the store has committed nothing since before the marks, and the WALs in `wals` end at their cuts.
 // Errors: the disk cannot be read; IoErrorKind::corrupt for any damage, because the affected queues are unknown.
-Result<CutQueues, persist::IoError> read_cut(persist::Folder& wals, persist::Store& store,
+Result<CutQueues, persist::IoError> read_cut(persist::Directory& wals, persist::Store& store,
                                              std::span<const WalWindow> windows, std::span<const WantedQueue> wanted);
 
 }  // namespace warren::shard

@@ -43,10 +43,10 @@ persist::IoResult QueueExport::append_next() {
   } else if (!queue.chunks.empty()) {
     auto live = read_live(queue.chunks.back());
     if (!live) return std::move(live.error());
-    const broker::Level level = queue.chunks.back().key.level;
+    const broker::Priority priority = queue.chunks.back().key.priority;
     queue.chunks.pop_back();
     if (live->empty()) return Done{};
-    const broker::ChunkKey key{queue.meta.queue, level, live->front().position};
+    const broker::ChunkKey key{queue.meta.queue, priority, live->front().position};
     append_chunk({key, std::move(*live)});
   } else {
     StoreJob job;
@@ -61,16 +61,16 @@ void QueueExport::make_new_chunks() {
   CutQueue& queue = queues_.back();
   broker::ChunkIndex index;
   for (const broker::ChunkMeta& chunk : queue.contents.chunks) index.put(chunk);
-  std::map<broker::Level, std::vector<broker::StoredMessage>> by_level;
+  std::map<broker::Priority, std::vector<broker::StoredMessage>> by_priority;
   for (broker::StoredMessage& one : std::exchange(queue.contents.messages, {})) {
-    const broker::Level level = broker::level_of(*one.message, queue.levels);
+    const broker::Priority priority = broker::priority_of(*one.message, queue.levels);
     // As in recovery, a chunk that spans a message and lacks it knows of its removal.
-    if (!index.find_spanning(level, one.position)) by_level[level].push_back(std::move(one));
+    if (!index.find_spanning(priority, one.position)) by_priority[priority].push_back(std::move(one));
   }
   const std::size_t chunk_bytes = StorageSettings().chunk_bytes;
-  for (auto& [level, messages] : by_level)
+  for (auto& [priority, messages] : by_priority)
     for (std::size_t at = 0; at < messages.size();)
-      at += broker::write_chunk(index, {queue.contents.meta.queue, level}, messages, at, chunk_bytes, new_chunks_);
+      at += broker::write_chunk(index, {queue.contents.meta.queue, priority}, messages, at, chunk_bytes, new_chunks_);
 }
 
 Result<std::vector<broker::StoredMessage>, persist::IoError> QueueExport::read_live(
@@ -78,7 +78,7 @@ Result<std::vector<broker::StoredMessage>, persist::IoError> QueueExport::read_l
   broker::ChunkIndex index;
   index.put(chunk);
   std::vector<broker::StoredMessage> messages;
-  const std::size_t live = index.live_count(chunk.key.level, chunk.key.first);
+  const std::size_t live = index.live_count(chunk.key.priority, chunk.key.first);
   if (live == 0) return messages;
   ByteBuffer value;
   if (persist::IoResult read = read_body_(chunk_key(chunk.key), value); !read) return std::move(read.error());
@@ -90,8 +90,9 @@ Result<std::vector<broker::StoredMessage>, persist::IoError> QueueExport::read_l
   };
   // A damaged body of a removed message does not matter, so the count decides.
   (void)decode_messages(value.view(), messages, fetch);
-  std::erase_if(messages,
-                [&](const broker::StoredMessage& one) { return !index.find_holding(chunk.key.level, one.position); });
+  std::erase_if(messages, [&](const broker::StoredMessage& one) {
+    return !index.find_holding(chunk.key.priority, one.position);
+  });
   if (messages.size() != live) return error;
   for (broker::StoredMessage& one : messages) one.shared_body = {};
   return messages;

@@ -45,9 +45,9 @@ bool is_deleted_when_unused(const broker::Catalog& catalog, const broker::QueueD
 // Returns the chunk that has this message.
 std::optional<broker::ChunkKey> find_chunk(const mirror::Mirror& messages, Position position) {
   for (std::size_t number = 0; number < messages.levels() && messages.chunks() != nullptr; ++number) {
-    const auto level = static_cast<broker::Level>(number);
-    if (const std::optional<Position> first = messages.chunks()->find_holding(level, position))
-      return broker::ChunkKey{messages.ref().id, level, *first};
+    const auto priority = static_cast<broker::Priority>(number);
+    if (const std::optional<Position> first = messages.chunks()->find_holding(priority, position))
+      return broker::ChunkKey{messages.ref().id, priority, *first};
   }
   return std::nullopt;
 }
@@ -214,7 +214,7 @@ std::optional<ConfirmedPublisher::Publish> DivergentReplay::take_next(QueueRepla
     if (!message) replay.reading = find_chunk(messages, position);
     if (replay.reading) {
       loads.push_back({.queue = messages.ref(),
-                       .level = replay.reading->level,
+                       .priority = replay.reading->priority,
                        .first = replay.reading->first,
                        .purpose = broker::ForReplay{}});
       break;
@@ -227,7 +227,7 @@ std::optional<ConfirmedPublisher::Publish> DivergentReplay::take_next(QueueRepla
 
 void DivergentReplay::on_chunk_loaded(const broker::ChunkRequest& load,
                                       const std::vector<broker::StoredMessage>& messages) {
-  const broker::ChunkKey key{load.queue.id, load.level, load.first};
+  const broker::ChunkKey key{load.queue.id, load.priority, load.first};
   const auto found = std::ranges::find_if(replays_, [&](const auto& entry) { return entry.second.reading == key; });
   if (found == replays_.end()) return;
   QueueReplay& replay = found->second;
@@ -235,12 +235,12 @@ void DivergentReplay::on_chunk_loaded(const broker::ChunkRequest& load,
   const broker::ChunkIndex& chunks = *replay.held.messages.chunks();
   const Position next = replay.unsent.front().first;
   for (const broker::StoredMessage& one : messages)
-    if (one.position >= next && chunks.find_holding(load.level, one.position))
+    if (one.position >= next && chunks.find_holding(load.priority, one.position))
       replay.loaded.emplace(one.position, one.message);
   // The index has these messages, but the read has not returned them: they are lost to damage.
-  const Position last = chunks.last_of(load.level, load.first);
+  const Position last = chunks.last_of(load.priority, load.first);
   for (Position position = next; position <= last; ++position) {
-    if (!chunks.find_holding(load.level, position) || replay.loaded.contains(position)) continue;
+    if (!chunks.find_holding(load.priority, position) || replay.loaded.contains(position)) continue;
     replay.settled.push_back({position, position});
     removals_.record(broker::RemovalReason::damaged, replay.held.queue.definition, replay.held.queue.vhost, 1);
     ++replay.result.lost;

@@ -28,7 +28,7 @@ const broker::Queue* queue_in_epoch(const QueueHost& queues, QueueRef ref) {
 WallMs arrived_since(const manage::MessageQuery& query) { return static_cast<WallMs>(query.arrived_since_s * 1000); }
 
 broker::ScanCursor browsing_start(const manage::MessageQuery& query, const broker::Queue& queue, const Now& now) {
-  if (query.after_position != 0) return {query.after_level, query.after_position};
+  if (query.after_position != 0) return {query.after_priority, query.after_position};
   if (queue.describe().stream_log == nullptr) return {};
   const broker::StreamLog& log = *queue.describe().stream_log;
   return {0, std::max(log.offsets().position_of(query.from_offset), log.seek(arrived_since(query), now)) - 1};
@@ -170,7 +170,7 @@ std::optional<JsonMap> MessageInspector::step(Browsing& browsing, const JobConte
     const std::optional<JsonMap> of_stream = stream_cells(browsing.query, *queue, *found, context.now);
     if (!of_stream) continue;
     const broker::Message& message = *found->message;
-    const JsonValue cursor(fmt::format("{}.{}", found->place.level, found->place.position));
+    const JsonValue cursor(fmt::format("{}.{}", found->place.priority, found->place.position));
     JsonMap cells = manage::message_cells(message, found->redelivered, browsing.query.payload_bytes);
     cells.insert(of_stream->begin(), of_stream->end());
     cells["cursor"] = cursor;

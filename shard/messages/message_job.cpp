@@ -27,7 +27,7 @@ constexpr Instant kJobCheck_ms = 200;
 
 broker::ScanCursor job_start(const manage::MessageQuery& query) {
   if (query.filter.only_position == 0) return {};
-  return {query.after_level, query.after_position};
+  return {query.after_priority, query.after_position};
 }
 
 }  // namespace
@@ -138,7 +138,7 @@ void MessageJob::select(broker::FoundMessage found, const JobContext& context) {
   if (query_.is_dry_run) {
     ++done_;
   } else if (query_.action == JobAction::purge) {
-    batch_.push_back({found.place.level, removal, {}, true});
+    batch_.push_back({found.place.priority, removal, {}, true});
   } else if (destination == nullptr) {
     error_ = "the destination was deleted";
   } else {
@@ -151,7 +151,7 @@ void MessageJob::select(broker::FoundMessage found, const JobContext& context) {
     publisher_.publish(context.publisher, *destination,
                        {broker::without_recent_deaths(std::move(found.message)), redelivered, batch_.size(), origin},
                        context.now.instant_ms, context.effects.queue_commands);
-    batch_.push_back({found.place.level, removal, destination->ref.id});
+    batch_.push_back({found.place.priority, removal, destination->ref.id});
   }
 }
 
@@ -161,7 +161,7 @@ void MessageJob::on_reply(const broker::QueueEvent& event) {
 }
 
 void MessageJob::finish_batch(const JobContext& context) {
-  std::map<broker::Level, std::vector<broker::Removal>> removals;
+  std::map<broker::Priority, std::vector<broker::Removal>> removals;
   Position& copied_end = context.queues.copied_end(queue_.id);
   for (const Selected& one : batch_) {
     if (!one.is_confirmed) copied_end = std::max(copied_end, one.removal.position + 1);
@@ -170,17 +170,18 @@ void MessageJob::finish_batch(const JobContext& context) {
     if (one.destination && destination == nullptr)
       error_ = "the destination was deleted";
     else if (one.is_confirmed)
-      removals[one.level].push_back(one.removal);
+      removals[one.priority].push_back(one.removal);
     else
       error_ = fmt::format("queue '{}' did not accept a message; it may be full, or its node may be down",
                            destination->name);
   }
-  for (const auto& [level, of_level] : removals) {
-    const std::size_t removed = context.queues.remove_ready(queue_.id, level, of_level, context.now, context.effects);
+  for (const auto& [priority, of_priority] : removals) {
+    const std::size_t removed =
+        context.queues.remove_ready(queue_.id, priority, of_priority, context.now, context.effects);
     const bool were_copied = query_.action != JobAction::purge;
     if (!were_copied) context.queues.removals().record(broker::RemovalReason::purged, queue_.id, removed);
-    done_ += were_copied ? of_level.size() : removed;
-    repeated_ += were_copied ? of_level.size() - removed : 0;
+    done_ += were_copied ? of_priority.size() : removed;
+    repeated_ += were_copied ? of_priority.size() - removed : 0;
   }
   batch_.clear();
 }

@@ -52,7 +52,7 @@ class MessageJob {
 
  private:
   struct Selected {
-    broker::Level level = 0;
+    broker::Priority priority = 0;
     broker::Removal removal;
     QueueId destination;  // unset if the message is purged
     bool is_confirmed = false;

@@ -359,12 +359,12 @@ void QueueHost::make_persistent(std::span<broker::AddressedCommand> commands) {
   }
 }
 
-std::size_t QueueHost::remove_ready(QueueId id, broker::Level level, std::span<const broker::Removal> removals,
+std::size_t QueueHost::remove_ready(QueueId id, broker::Priority priority, std::span<const broker::Removal> removals,
                                     const Now& now, HostEffects effects) {
   const OpenQueue hosted = open_with_policy(id, now, effects);
   broker::QueueEffects out = hosted.begin_input();
   WARREN_CHECK(out.phase != broker::QueuePhase::candidate, "a candidate removes no messages");
-  return hosted->queue->remove_ready(level, removals, now, out);
+  return hosted->queue->remove_ready(priority, removals, now, out);
 }
 
 void QueueHost::mark_dirty(LocalQueue& hosted) {

@@ -134,8 +134,8 @@ class QueueHost {
   QueueGate::Verdict admit_job(QueueId id) const { return gate_.admit_job(id, phase(id)); }
   // Removes ready messages for an operator's job; see Queue::remove_ready(). end_batch() must follow. Requires:
   // admit_job() returns `run`.
-  std::size_t remove_ready(QueueId id, broker::Level level, std::span<const broker::Removal> removals, const Now& now,
-                           HostEffects effects);
+  std::size_t remove_ready(QueueId id, broker::Priority priority, std::span<const broker::Removal> removals,
+                           const Now& now, HostEffects effects);
   // A move job may already have copied the messages below this position to another queue without removing them, either
   // because they predate this owner or because the outcome of a copy was unknown. Requires: this shard owns the queue.
   Position& copied_end(QueueId id) { return find(id)->copied_end; }

@@ -114,7 +114,7 @@ void QueueHost::on_job_committed(const StoreJob& job) {
     const QueueId id = write.key.queue;
     // Messages ignore a chunk that they do not have.
     for_each_paged(id, [&](broker::PagedMessages& paged) {
-      paged.messages.on_chunk_written(write.key.level, write.key.first);
+      paged.messages.on_chunk_written(write.key.priority, write.key.first);
       paging_.lists().update(paged);
     });
     LocalQueue* hosted = find(id);
@@ -157,7 +157,7 @@ std::uint32_t QueueHost::on_chunk_loaded(const ChunkReply& read, const Now& now,
     return 0;
   }
   const broker::ChunkIndex* chunks = hosted->paged.messages.chunks();
-  const Position last_of_chunk = chunks == nullptr ? 0 : chunks->last_of(read.load.level, read.load.first);
+  const Position last_of_chunk = chunks == nullptr ? 0 : chunks->last_of(read.load.priority, read.load.first);
   std::uint32_t lost = 0;
   if (read.load.is<broker::ForDigest>()) {
     if (hosted->verification == nullptr) return 0;
@@ -173,7 +173,7 @@ std::uint32_t QueueHost::on_chunk_loaded(const ChunkReply& read, const Now& now,
       removals_.record(broker::RemovalReason::damaged, hosted->ref.id, lost);
   } else if (gate_.admit(phase_of(*hosted), read, now.instant_ms)) {
     broker::QueueEffects out = hosted.begin_input();
-    lost = hosted->queue->on_chunk_loaded(read.load.level, read.load.first, read.messages, now, out);
+    lost = hosted->queue->on_chunk_loaded(read.load.priority, read.load.first, read.messages, now, out);
     if (lost != 0) removals_.record(broker::RemovalReason::damaged, hosted->ref.id, lost);
     statistics_.end_call(hosted->traffic, *hosted->queue);
   }

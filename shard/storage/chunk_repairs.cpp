@@ -33,13 +33,13 @@ bool needs_all_messages(const broker::ChunkRequest& load) {
 bool is_unreadable(const persist::IoError& error) { return error.kind != persist::IoErrorKind::corrupt; }
 
 broker::ChunkKey last_key_of(QueueId queue) {
-  return {queue, std::numeric_limits<broker::Level>::max(), std::numeric_limits<Position>::max()};
+  return {queue, std::numeric_limits<broker::Priority>::max(), std::numeric_limits<Position>::max()};
 }
 
 const broker::ChunkIndex* index_with(const broker::QueueMessages* messages, const broker::ChunkKey& key) {
   const broker::ChunkIndex* chunks = messages == nullptr ? nullptr : messages->chunks();
-  const bool has_chunk = chunks != nullptr && chunks->find_spanning(key.level, key.first) == key.first &&
-                         chunks->is_stored(key.level, key.first);
+  const bool has_chunk = chunks != nullptr && chunks->find_spanning(key.priority, key.first) == key.first &&
+                         chunks->is_stored(key.priority, key.first);
   return has_chunk ? chunks : nullptr;
 }
 
@@ -56,7 +56,7 @@ void ChunkRepairs::Repair::add_read(const std::vector<broker::StoredMessage>& me
 
 bool ChunkRepairs::on_damaged(ChunkReply& reply) {
   if (reply.load.is<broker::ForReread>()) return false;
-  const broker::ChunkKey key{reply.load.queue.id, reply.load.level, reply.load.first};
+  const broker::ChunkKey key{reply.load.queue.id, reply.load.priority, reply.load.first};
   // A chunk may have been erased while it was read.
   if (index_with(host_.messages_of(key.queue), key) == nullptr) return false;
   const bool waits = needs_all_messages(reply.load) && !is_unreadable(*reply.error);
@@ -125,7 +125,7 @@ bool ChunkRepairs::step(const broker::ChunkKey& key, Repair& repair, const Now& 
   // now. It may also have failed only once.
   if (unresponsive.empty() && repair.phase == Phase::asking && !is_unreadable(repair.error)) {
     repair.phase = Phase::rereading;
-    effects.loads.push_back({queue->ref, key.level, key.first, broker::ForReread{repair.id}});
+    effects.loads.push_back({queue->ref, key.priority, key.first, broker::ForReread{repair.id}});
   }
   if (unresponsive.empty() && repair.phase != Phase::rereading) {
     // A reader that loses messages reports that itself.
@@ -184,14 +184,14 @@ std::optional<broker::PositionSet> ChunkRepairs::missing_of(const broker::ChunkK
   const broker::ChunkIndex* chunks = index_with(host_.messages_of(key.queue), key);
   if (chunks == nullptr) return std::nullopt;
   broker::PositionSet missing;
-  for (Position position = key.first, last = chunks->last_of(key.level, key.first); position <= last; ++position)
-    if (chunks->find_holding(key.level, position) && !repair.found.contains(position))
+  for (Position position = key.first, last = chunks->last_of(key.priority, key.first); position <= last; ++position)
+    if (chunks->find_holding(key.priority, position) && !repair.found.contains(position))
       missing.append(position, position);
   return missing;
 }
 
 void ChunkRepairs::on_second_read(const ChunkReply& reply) {
-  const auto at = repairs_.find({reply.load.queue.id, reply.load.level, reply.load.first});
+  const auto at = repairs_.find({reply.load.queue.id, reply.load.priority, reply.load.first});
   const std::uint64_t id = std::get<broker::ForReread>(reply.load.purpose).repair;
   if (at == repairs_.end() || at->second.id != id || at->second.phase != Phase::rereading) return;
   at->second.add_read(reply.messages);
@@ -216,7 +216,7 @@ void ChunkRepairs::take_rewrites(std::vector<broker::ChunkWrite>& rewrites) {
     const broker::ChunkIndex& chunks = *host_.messages_of(key.queue)->chunks();
     broker::ChunkWrite& write = rewrites.emplace_back(broker::ChunkWrite{key, {}});
     for (const auto& [position, one] : repair.found)
-      if (chunks.find_holding(key.level, position) == key.first) write.messages.push_back(one);
+      if (chunks.find_holding(key.priority, position) == key.first) write.messages.push_back(one);
     repair.phase = Phase::rewriting;
     return false;
   };
@@ -259,7 +259,7 @@ bool ChunkRepairs::take_messages(const broker::ChunkKey& key, Repair& repair, co
   while (const broker::WalRecord* record = reader.next()) {
     if (!record->has_message()) continue;
     broker::MessageRef message = record->message.build();
-    if (broker::level_of(*message, messages.levels()) != key.level) continue;
+    if (broker::priority_of(*message, messages.levels()) != key.priority) continue;
     has_long_message |= message->footprint_bytes() > mirror::kRepairMessageBytes;
     const Instant deadline = to_instant(record->deadline, broker::time_left_at(now));
     repair.found.emplace(record->first, broker::StoredMessage{std::move(message), record->first,
@@ -296,8 +296,8 @@ void ChunkRepairs::on(NodeId from, QueueRef queue, const mirror::RepairRequest& 
     supply.offer(queued.position, queued.message, queued.deadline, now);
   });
   if (const broker::ChunkIndex* chunks = messages->chunks())
-    chunks->for_each([&](broker::Level level, Position first, const broker::ChunkIndex::Chunk& chunk) {
-      if (chunk.stored && supply.wanted.intersects(first, chunk.last)) supply.unread.emplace_back(level, first);
+    chunks->for_each([&](broker::Priority priority, Position first, const broker::ChunkIndex::Chunk& chunk) {
+      if (chunk.stored && supply.wanted.intersects(first, chunk.last)) supply.unread.emplace_back(priority, first);
     });
   std::ranges::reverse(supply.unread);
   if (!read_more(key, supply, effects)) return send_supply(key, supply, effects);
@@ -321,9 +321,9 @@ void ChunkRepairs::on_chunk_loaded(const ChunkReply& reply, const Now& now, Repa
 
 bool ChunkRepairs::read_more(const SupplyKey& key, Supply& supply, RepairEffects& effects) {
   for (; !supply.is_full && !supply.unread.empty() && supply.reads < kSupplyReadsMax; ++supply.reads) {
-    const auto [level, first] = supply.unread.back();
+    const auto [priority, first] = supply.unread.back();
     supply.unread.pop_back();
-    effects.loads.push_back({supply.queue, level, first, broker::ForSupply{key.first, key.second}});
+    effects.loads.push_back({supply.queue, priority, first, broker::ForSupply{key.first, key.second}});
   }
   return supply.reads != 0;
 }

@@ -110,8 +110,8 @@ class ChunkRepairs {
     broker::PositionSet wanted;
     std::size_t reads = 0;  // the number of chunk reads in progress; never 0
     broker::WalRecordWriter records{};
-    std::vector<std::pair<broker::Level, Position>> unread = {};  // the chunks left to read, from the back
-    std::size_t bytes = 0;                                        // the memory size of the messages in `records`
+    std::vector<std::pair<broker::Priority, Position>> unread = {};  // the chunks left to read, from the back
+    std::size_t bytes = 0;                                           // the memory size of the messages in `records`
     bool has_long_message = false;  // `records` holds a message above kRepairMessageBytes; only one is allowed
     bool is_full = false;           // a wanted message did not fit into the response
 

@@ -27,13 +27,14 @@ bool all_removed(const ChunkMeta& chunk) {
 // Calls visit(chunk) for chunks of every level that overlap first..last.
 template <class Visit>
 void for_each_overlapping(std::vector<ChunkMeta>& chunks, Position first, Position last, Visit&& visit) {
-  for (auto level = chunks.begin(); level != chunks.end();) {
+  for (auto priority = chunks.begin(); priority != chunks.end();) {
     const auto end =
-        std::upper_bound(level, chunks.end(), level->key.level,
-                         [](broker::Level wanted, const ChunkMeta& one) { return wanted < one.key.level; });
-    auto at = std::lower_bound(level, end, first, [](const ChunkMeta& one, Position from) { return one.last < from; });
+        std::upper_bound(priority, chunks.end(), priority->key.priority,
+                         [](broker::Priority wanted, const ChunkMeta& one) { return wanted < one.key.priority; });
+    auto at =
+        std::lower_bound(priority, end, first, [](const ChunkMeta& one, Position from) { return one.last < from; });
     for (; at != end && at->key.first <= last; ++at) visit(*at);
-    level = end;
+    priority = end;
   }
 }
 
@@ -76,8 +77,8 @@ bool RecoveredQueues::apply(const broker::WalRecord& record, bool is_stored) {
     case broker::RecordTag::removed: remove_range(queue, record.first, record.last); break;
     case broker::RecordTag::delivered: {
       std::vector<Position>& marks = queue.meta.delivered;
-      if (marks.size() <= record.level) marks.resize(std::size_t{record.level} + 1);
-      marks[record.level] = std::max(marks[record.level], record.last);
+      if (marks.size() <= record.priority) marks.resize(std::size_t{record.priority} + 1);
+      marks[record.priority] = std::max(marks[record.priority], record.last);
       break;
     }
     case broker::RecordTag::delivery_count: queue.counts.set({record.first, record.last, record.count}); break;
@@ -115,7 +116,7 @@ bool RecoveredQueues::apply(const broker::WalRecord& record, bool is_stored) {
 // on.
 void RecoveredQueues::drop_chunk(Queue& queue, const broker::WalRecord& record) {
   for_each_overlapping(queue.chunks, record.first, record.last, [&](ChunkMeta& chunk) {
-    if (chunk.key.level != record.level || chunk.key.first != record.first || chunk.last != record.last) return;
+    if (chunk.key.priority != record.priority || chunk.key.first != record.first || chunk.last != record.last) return;
     chunk.gone = true;
     chunk.removed.assign((chunk.last - chunk.key.first) / 64 + 1, ~std::uint64_t{0});
   });

@@ -39,9 +39,9 @@ constexpr QueueId kAllQueues{~std::uint64_t{0}};
 // found to the store, and a second pass reads it back; so the shards always start from a state that is on the disk.
 class Recovery {
  public:
-  Recovery(persist::Folder& folder, persist::Store& store, ShardIndex shards, const StorageSettings& settings,
+  Recovery(persist::Directory& directory, persist::Store& store, ShardIndex shards, const StorageSettings& settings,
            const Now& now, const RecoveryIdentity& identity)
-      : folder_(folder), store_(store), shards_(shards), settings_(settings), now_(now), identity_(identity) {}
+      : directory_(directory), store_(store), shards_(shards), settings_(settings), now_(now), identity_(identity) {}
 
   persist::IoResult read();
   // The first part of read(), which draws no conclusions. Only take_contents() may follow.
@@ -84,7 +84,7 @@ class Recovery {
   void move_to_store(StoreJob& job, SharedBodies& bodies, broker::RecoveredQueue recovered);
   void erase_garbage();
 
-  persist::Folder& folder_;
+  persist::Directory& directory_;
   persist::Store& store_;
   ShardIndex shards_;
   const StorageSettings& settings_;
@@ -211,7 +211,7 @@ persist::IoResult Recovery::read_shard_wal(std::uint32_t shard) {
   bool valid = true;
   broker::EarlierMessages earlier;
   Result<persist::WalReport, IoError> report =
-      persist::read_wal(folder_, shard, start, [&](persist::BatchLocation place, std::string_view payload) {
+      persist::read_wal(directory_, shard, start, [&](persist::BatchLocation place, std::string_view payload) {
         const std::uint64_t first_lsn = place.lsn - persist::batch_bytes(payload.size());
         read_wal_batch(shard, {payload, first_lsn, earlier}, place.lsn <= progress.stored_lsn, valid);
       });
@@ -272,7 +272,7 @@ void Recovery::read_definitions(std::vector<broker::DefinitionWrite> writes) {
 
 persist::IoResult Recovery::read_records() {
   if (persist::IoResult outcome = read_store(); !outcome) return outcome;
-  Result<std::vector<std::uint32_t>, IoError> wals = persist::wal_shards(folder_);
+  Result<std::vector<std::uint32_t>, IoError> wals = persist::wal_shards(directory_);
   if (!wals) return std::move(wals.error());
   // A shard may have a checkpoint and no files. Its WAL must continue there, or the next recovery would skip it.
   std::set<std::uint32_t> shards(wals->begin(), wals->end());
@@ -600,13 +600,13 @@ void Recovery::move_to_store(StoreJob& job, SharedBodies& bodies, broker::Recove
 
 }  // namespace
 
-Result<RecoveredNode, IoError> recover(persist::Folder& folder, persist::Store& store, ShardIndex shards,
+Result<RecoveredNode, IoError> recover(persist::Directory& directory, persist::Store& store, ShardIndex shards,
                                        const StorageSettings& settings, const Now& now,
                                        const RecoveryIdentity& identity) {
   std::vector<std::string> log;
   bool has_damaged_replicas = false;
   for (bool is_first = true;; is_first = false) {
-    Recovery recovery(folder, store, shards, settings, now, identity);
+    Recovery recovery(directory, store, shards, settings, now, identity);
     if (persist::IoResult outcome = recovery.read(); !outcome) return std::move(outcome.error());
     // The store reports its own damage in each pass.
     for (std::string& line : recovery.take_log())
@@ -628,9 +628,9 @@ Result<RecoveredNode, IoError> recover(persist::Folder& folder, persist::Store& 
   }
 }
 
-Result<DiskContents, IoError> read_disk(persist::Folder& folder, persist::Store& store) {
+Result<DiskContents, IoError> read_disk(persist::Directory& directory, persist::Store& store) {
   const StorageSettings settings;
-  Recovery recovery(folder, store, 1, settings, {}, {});
+  Recovery recovery(directory, store, 1, settings, {}, {});
   if (persist::IoResult outcome = recovery.read_records(); !outcome) return std::move(outcome.error());
   return recovery.take_contents();
 }

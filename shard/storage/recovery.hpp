@@ -58,7 +58,7 @@ struct RecoveryIdentity {
 //
 // Requires: no shard runs.
 // Errors: the disk cannot be read, or has an intact record that this version cannot decode. Damage is not an error.
-Result<RecoveredNode, persist::IoError> recover(persist::Folder& folder, persist::Store& store, ShardIndex shards,
+Result<RecoveredNode, persist::IoError> recover(persist::Directory& directory, persist::Store& store, ShardIndex shards,
                                                 const StorageSettings& settings, const Now& now,
                                                 const RecoveryIdentity& identity = {});
 
@@ -70,6 +70,6 @@ struct DiskContents {
 };
 
 // Reads the store and the WALs like recover(), with the same errors, but commits nothing to the store.
-Result<DiskContents, persist::IoError> read_disk(persist::Folder& folder, persist::Store& store);
+Result<DiskContents, persist::IoError> read_disk(persist::Directory& directory, persist::Store& store);
 
 }  // namespace warren::shard

@@ -79,7 +79,7 @@ void add_to_batch(const StoreJob& job, persist::StoreBatch& batch) {
 ChunkReply read_chunk(const broker::ChunkRequest& load, persist::Store& store) {
   ChunkReply read{load, {}, {}};
   ByteBuffer value;
-  const auto found = store.get(StoreTable::bodies, chunk_key({load.queue.id, load.level, load.first}), value);
+  const auto found = store.get(StoreTable::bodies, chunk_key({load.queue.id, load.priority, load.first}), value);
   if (!found || !*found) {
     read.error = found ? corrupt_error("a chunk is missing from the store") : found.error();
     return read;

@@ -25,7 +25,7 @@ void Scrubber::step(Instant now, std::vector<broker::ChunkRequest>& loads) {
     if (left == 0) return;
     const broker::QueueMessages* messages = host_.messages_of(queues_.back());
     const broker::ChunkIndex* chunks = messages == nullptr ? nullptr : messages->chunks();
-    const auto is_stored = [](broker::Level, Position, const broker::ChunkIndex::Chunk& one) { return one.stored; };
+    const auto is_stored = [](broker::Priority, Position, const broker::ChunkIndex::Chunk& one) { return one.stored; };
     if (const auto found = chunks == nullptr ? std::nullopt : chunks->find_from(next_chunk_, is_stored)) {
       next_chunk_ = {found->first, found->second + 1};
       due_at_ = kNever;

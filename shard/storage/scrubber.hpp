@@ -41,7 +41,7 @@ class Scrubber {
   Instant due_at_ = kNever;         // kNever: scrubbing is off, or a chunk is being read
   Instant pass_began_at_ = kNever;  // kNever: between two passes
   std::vector<QueueId> queues_;     // the queues left in this pass; queues_.back() is being read
-  std::pair<broker::Level, Position> next_chunk_;
+  std::pair<broker::Priority, Position> next_chunk_;
   ScrubCounts counts_;
 };
 

@@ -98,7 +98,7 @@ std::string queue_meta_key(QueueId queue) {
 
 std::string chunk_key(const broker::ChunkKey& key) {
   std::string bytes = queue_meta_key(key.queue);
-  bytes.push_back(static_cast<char>(key.level));
+  bytes.push_back(static_cast<char>(key.priority));
   append_big(bytes, key.first);
   return bytes;
 }
@@ -270,7 +270,8 @@ std::optional<broker::QueueMeta> decode_queue_meta(std::string_view key, std::st
 
 std::optional<broker::ChunkKey> decode_chunk_key(std::string_view key) {
   if (key.size() != kChunkKeyBytes) return std::nullopt;
-  return broker::ChunkKey{QueueId(load_big<std::uint64_t>(key.data())), static_cast<broker::Level>(key[kQueueKeyBytes]),
+  return broker::ChunkKey{QueueId(load_big<std::uint64_t>(key.data())),
+                          static_cast<broker::Priority>(key[kQueueKeyBytes]),
                           load_big<std::uint64_t>(key.data() + kQueueKeyBytes + 1)};
 }
 

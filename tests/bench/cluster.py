@@ -76,9 +76,9 @@ async def declare_concurrently(members, clients, seconds):
     return [took for times_ms in await asyncio.gather(*map(work, range(clients))) for took in times_ms]
 
 
-def syncs(folder, count):
+def syncs(directory, count):
     times_ms = []
-    with tempfile.NamedTemporaryFile(dir=folder) as file:
+    with tempfile.NamedTemporaryFile(dir=directory) as file:
         os.pwrite(file.fileno(), b"0" * 8192, 0)
         os.fsync(file.fileno())
         for _ in range(count):
@@ -120,7 +120,7 @@ def main():
             if len(took) < options.reps:
                 continue
             print(f"time to form a cluster of three new nodes: {', '.join(f'{one:.2f}' for one in took)} s")
-            print(f"write and fsync of 4 KiB: {spread(syncs(cluster.folder, options.declares))}")
+            print(f"write and fsync of 4 KiB: {spread(syncs(cluster.directory, options.declares))}")
             for node in members:
                 print(
                     f"durable queue declaration through {node.short}: {spread(asyncio.run(declare_in_sequence(node, options.declares)))}"

@@ -117,7 +117,7 @@ def succeeds(api, route_id, *request):
 
 def populated(cluster):
     """Starts a node that has an object of each kind. Returns the client of its administrator."""
-    backups = cluster.folder / "backups"
+    backups = cluster.directory / "backups"
     api = with_registry(cluster, f"backup.directory = {backups}")
     api.node.ctl("backup", backups / "first")
     for request in CREATIONS:

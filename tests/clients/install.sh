@@ -40,27 +40,27 @@ compgen -G "$CACHE/java/amqp-client-*.jar" >/dev/null ||
 (cd go && go mod download && go build -buildvcs=false -o /dev/null .)
 # RabbitMQ's command-line client for the HTTP API is in the package of the broker, which need not be installed.
 if [ ! -e "$CACHE/rabbitmqadmin" ]; then
-  folder=$(mktemp -d)
-  (cd "$folder" && apt-get -qq download rabbitmq-server && dpkg-deb -x ./*.deb .)
-  find "$folder" -name rabbitmqadmin -exec cp {} "$CACHE/rabbitmqadmin" \;
-  rm -rf "$folder"
+  directory=$(mktemp -d)
+  (cd "$directory" && apt-get -qq download rabbitmq-server && dpkg-deb -x ./*.deb .)
+  find "$directory" -name rabbitmqadmin -exec cp {} "$CACHE/rabbitmqadmin" \;
+  rm -rf "$directory"
 fi
 # The check of Prometheus for metrics is in the package of its server, which need not be installed.
 if [ ! -e "$CACHE/promtool" ]; then
-  folder=$(mktemp -d)
-  (cd "$folder" && apt-get -qq download prometheus && dpkg-deb -x ./*.deb .)
-  cp "$folder/usr/bin/promtool" "$CACHE/promtool"
-  rm -rf "$folder"
+  directory=$(mktemp -d)
+  (cd "$directory" && apt-get -qq download prometheus && dpkg-deb -x ./*.deb .)
+  cp "$directory/usr/bin/promtool" "$CACHE/promtool"
+  rm -rf "$directory"
 fi
 
-# install_python_packages LIST FOLDER: the folder is complete when it has a copy of the list that it was made from.
+# install_python_packages LIST DIRECTORY: the directory is complete when it has a copy of the list that it was made from.
 install_python_packages() {
-  local list=$1 folder=$CACHE/$2
-  ! cmp -s "$list" "$folder/requirements.txt" || return 0
-  rm -rf "$folder"
+  local list=$1 directory=$CACHE/$2
+  ! cmp -s "$list" "$directory/requirements.txt" || return 0
+  rm -rf "$directory"
   PIP_ROOT_USER_ACTION=ignore /usr/bin/python3 -m pip install -q --disable-pip-version-check --no-deps --no-compile \
-    --target "$folder" -r "$list"
-  cp "$list" "$folder/requirements.txt"
+    --target "$directory" -r "$list"
+  cp "$list" "$directory/requirements.txt"
 }
 
 # Debian 12 has no tools for OpenAPI.

@@ -55,7 +55,7 @@ def check_alerts(cluster, *expected):
     firing = f'label_join({with_node}, "alert", ":", "alertname", "node")'
     check = {"expr": f"count by (alert) ({firing})", "eval_time": f"{LATER_THAN_ALL_RULES}m"}
     case = {"interval": "1m", "input_series": series, "promql_expr_test": [check | {"exp_samples": samples}]}
-    file = cluster.folder / "scrapes.json"
+    file = cluster.directory / "scrapes.json"
     file.write_text(json.dumps({"rule_files": [str(RULES_FILE)], "tests": [case]}))
     promtool("test", "rules", file)
 
@@ -84,7 +84,7 @@ def test_guide_names_every_critical_finding_of_doctor():
 
 
 def test_real_node_exports_every_metric_and_label_of_the_rules(cluster):
-    settings = f"backup.directory = {cluster.folder}/backups\n" + Authority(cluster).settings("node").read_text()
+    settings = f"backup.directory = {cluster.directory}/backups\n" + Authority(cluster).settings("node").read_text()
     settings += "\nauth_backends.1 = internal\nauth_backends.2 = http\n"
     node, _ = operated(cluster, ("a", "b"), settings)
     node.declare(queue="full", durable=True, arguments={"x-max-length": 1, "x-overflow": "reject-publish"})

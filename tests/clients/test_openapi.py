@@ -70,9 +70,9 @@ def api(cluster):
 
 
 def test_validator_accepts_the_file():
-    folder = require_file(CACHE / "openapi-validator", "tests/clients/install.sh")
+    directory = require_file(CACHE / "openapi-validator", "tests/clients/install.sh")
     command = [sys.executable, "-S", "-m", "openapi_spec_validator", FILE]
-    done = subprocess.run(command, env={"PYTHONPATH": folder}, capture_output=True, text=True, check=False)
+    done = subprocess.run(command, env={"PYTHONPATH": directory}, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
 
 

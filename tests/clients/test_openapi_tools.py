@@ -24,12 +24,12 @@ expected-statuses = ["2xx", "3xx", "4xx", "503"]
 """
 
 
-def run_tool(folder, *words, **variables):
-    """Runs Python with only the packages of the tools, and those in the folder."""
+def run_tool(directory, *words, **variables):
+    """Runs Python with only the packages of the tools, and those in the directory."""
     tools = require_file(CACHE / "openapi-tools", "tests/clients/install.sh --openapi-tools")
-    environment = {"PYTHONPATH": f"{tools}:{folder}", "LC_ALL": "C.UTF-8", **variables}
+    environment = {"PYTHONPATH": f"{tools}:{directory}", "LC_ALL": "C.UTF-8", **variables}
     command = [sys.executable, "-S", *words]
-    done = subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True, check=False)
+    done = subprocess.run(command, cwd=directory, env=environment, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
 
 

@@ -13,9 +13,9 @@ HERE = pathlib.Path(__file__).parent
 BUILD_WITHIN, RUN_WITHIN = 180, 90  # seconds
 
 
-def build(folder, *command):
+def build(directory, *command):
     require_programs(command[0])
-    subprocess.run(command, cwd=HERE / folder, timeout=BUILD_WITHIN, check=True)
+    subprocess.run(command, cwd=HERE / directory, timeout=BUILD_WITHIN, check=True)
 
 
 def run_checks(broker, *command):

@@ -58,4 +58,4 @@ def log_shown_on_failure(request, warren):
     failures_before = request.session.testsfailed
     yield warren
     if request.session.testsfailed > failures_before:
-        show_log(warren.folder / "log")
+        show_log(warren.directory / "log")

@@ -62,8 +62,8 @@ def promises_of(function, file):
 
 
 def all_promises():
-    for folder in ("conformance", "scenarios", "clients"):
-        for path in sorted((TESTS / folder).rglob("test_*.py")):
+    for directory in ("conformance", "scenarios", "clients"):
+        for path in sorted((TESTS / directory).rglob("test_*.py")):
             for statement in ast.parse(path.read_text()).body:
                 if isinstance(statement, ast.FunctionDef) and statement.name.startswith("test_"):
                     yield from promises_of(statement, str(path.relative_to(TESTS)))
@@ -79,9 +79,9 @@ def section(title, promises, introduction=""):
 
 
 def page_of(promises):
-    def of(checklist, folder):
-        """Returns the lines of a checklist, and the promises of a folder that belong to none."""
-        return [one for one in promises if one.checklist == checklist or (not one.line and one.file.startswith(folder))]
+    def of(checklist, directory):
+        """Returns the lines of a checklist, and the promises of a directory that belong to none."""
+        return [one for one in promises if one.checklist == checklist or (not one.line and one.file.startswith(directory))]
 
     amqp = of("amqp", "conformance/")
     parts = [section(title, [one for one in amqp if one.line in lines]) for title, lines in AMQP_SECTIONS.items()]

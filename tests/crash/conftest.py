@@ -22,7 +22,7 @@ def pytest_addoption(parser):
     )
     group.addoption("--damaged-files", default="", metavar="PATTERN", help="damage the kinds of files that match")
     group.addoption("--damage", type=Damage.parse, metavar="FILE@OFFSET[^BIT]", help="try only this damage")
-    group.addoption("--keep-data", type=pathlib.Path, metavar="FOLDER", help="copy the undamaged data directory there")
+    group.addoption("--keep-data", type=pathlib.Path, metavar="DIRECTORY", help="copy the undamaged data directory there")
     group.addoption("--rabbitmq", action="store_true", help="kills and restarts: test Debian's rabbitmq-server instead")
 
 

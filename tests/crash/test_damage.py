@@ -46,7 +46,7 @@ def prepare(options, ballast_mb):
     if options.keep_data:
         shutil.copytree(node.data, options.keep_data, dirs_exist_ok=True)
     image = Image(node.data)
-    shutil.rmtree(node.folder)
+    shutil.rmtree(node.directory)
     return image, content
 
 
@@ -106,7 +106,7 @@ class Trial:
             return collections.Counter(), [("start", text)]
         finally:
             self.node.kill()
-            (self.node.folder / "log").unlink(missing_ok=True)
+            (self.node.directory / "log").unlink(missing_ok=True)
         counts, violations = self.content.find_violations(served, damage, self.image)
         return counts, violations + ([("stuck", f"{undelivered} counted but not delivered")] if undelivered else [])
 
@@ -153,8 +153,8 @@ def run_all(report, options, image, content, damages):
 def prepared(request):
     """Whether the old messages are in the store, the image of the data directory, and its content."""
     from_store = request.param == "store"
-    with mounted("tmpfs", DISK_MB) as folder, pytest.MonkeyPatch.context() as patch:
-        patch.setattr(tempfile, "tempdir", str(folder))  # brokers make their folders there
+    with mounted("tmpfs", DISK_MB) as directory, pytest.MonkeyPatch.context() as patch:
+        patch.setattr(tempfile, "tempdir", str(directory))  # brokers make their directories there
         yield from_store, *prepare(request.config.option, BALLAST_MB if from_store else 0)
 
 

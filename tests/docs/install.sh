@@ -8,7 +8,7 @@ ensure_packages amqp-tools curl haproxy iproute2 jq openssl python3-celery pytho
 [ "${1:-}" = --sequels ] || exit 0
 ensure_packages default-jdk-headless maven python3-pip
 
-# Each folder is complete when it has a copy of the file that it was made from.
+# Each directory is complete when it has a copy of the file that it was made from.
 if ! cmp -s tests/docs/celery_requirements.txt "$CACHE/celery/requirements.txt"; then
   rm -rf "$CACHE/celery"
   PIP_ROOT_USER_ACTION=ignore "$PYTHON" -m pip install -q --disable-pip-version-check --no-deps \
@@ -17,10 +17,10 @@ if ! cmp -s tests/docs/celery_requirements.txt "$CACHE/celery/requirements.txt";
 fi
 
 # One build of the guide's project fetches Spring and Maven's plugins, so that the test can build offline.
-folder=$(mktemp -d)
-trap 'rm -rf "$folder"' EXIT
-"$PYTHON" -B -m tests.docs.pages docs/guides/spring.md "$folder"
-if ! cmp -s "$folder/pom.xml" "$CACHE/spring/pom.xml"; then
-  (cd "$folder" && mvn -B -q -Dmaven.repo.local="$CACHE/spring/repository" compile dependency:copy-dependencies)
-  cp "$folder/pom.xml" "$CACHE/spring/pom.xml"
+directory=$(mktemp -d)
+trap 'rm -rf "$directory"' EXIT
+"$PYTHON" -B -m tests.docs.pages docs/guides/spring.md "$directory"
+if ! cmp -s "$directory/pom.xml" "$CACHE/spring/pom.xml"; then
+  (cd "$directory" && mvn -B -q -Dmaven.repo.local="$CACHE/spring/repository" compile dependency:copy-dependencies)
+  cp "$directory/pom.xml" "$CACHE/spring/pom.xml"
 fi

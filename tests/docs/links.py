@@ -14,15 +14,15 @@ def anchors(page):
     return {re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-") for title in titles}
 
 
-def exists(folder, path):
+def exists(directory, path):
     """A unit may be named without .hpp or .py."""
-    return any(folder.glob(path.rstrip("/"))) or any(folder.glob(path.rstrip("/") + ".*"))
+    return any(directory.glob(path.rstrip("/"))) or any(directory.glob(path.rstrip("/") + ".*"))
 
 
 def broken(root, page):
     """Yields what `page` names but the tree lacks.
 
-    A path counts if its first part is a folder of the tree or beside the page.
+    A path counts if its first part is a directory of the tree or beside the page.
     """
     text = CODE_BLOCK.sub("", page.read_text())
     for path, anchor in LINK.findall(text):
@@ -33,6 +33,6 @@ def broken(root, page):
         first = path.partition("/")[0]
         if first in ("build", "var", "..") or path.startswith("./") or PLACEHOLDER.search(path):
             continue
-        folders = [folder for folder in (root, page.parent) if path.endswith(".md") or (folder / first).is_dir()]
-        if folders and not any(exists(folder, path) for folder in folders):
+        directories = [directory for directory in (root, page.parent) if path.endswith(".md") or (directory / first).is_dir()]
+        if directories and not any(exists(directory, path) for directory in directories):
             yield path

@@ -1,6 +1,6 @@
 """Reads the code blocks of a Markdown page, with the comments that say how to run them (tests/docs/README.md).
 
-pages.py PAGE FOLDER saves the files that the page shows.
+pages.py PAGE DIRECTORY saves the files that the page shows.
 """
 
 import dataclasses
@@ -62,10 +62,10 @@ def shows(shown, output):
     return re.fullmatch(".*".join(parts), " ".join(output.split())) is not None
 
 
-def save_files(page, folder):
+def save_files(page, directory):
     for block in blocks(page.read_text()):
         if "file" in block.marks:
-            path = folder / block.marks["file"]
+            path = directory / block.marks["file"]
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_text(block.code)
 

@@ -1,4 +1,4 @@
-"""reader.py FOLDER PAGE...: does what a reader of the pages does. Prints 'ok ...' for each block, until one fails.
+"""reader.py DIRECTORY PAGE...: does what a reader of the pages does. Prints 'ok ...' for each block, until one fails.
 
 running.py starts it as the first process of new namespaces: the default ports are free, and its end kills all that
 the page started.
@@ -28,25 +28,25 @@ def shell(script):
     subprocess.run(["bash", "-ec", script], check=True)
 
 
-def make_machine(folder):
-    """Makes `folder` look like a clone in which everything is installed and built."""
+def make_machine(directory):
+    """Makes `directory` look like a clone in which everything is installed and built."""
     for name in ("home", "clone/build", "clone/tools", "clone/var"):
-        (folder / name).mkdir(parents=True)
-    os.chdir(folder / "clone")
+        (directory / name).mkdir(parents=True)
+    os.chdir(directory / "clone")
     os.symlink(ROOT / "etc", "etc")
     os.symlink(ROOT / "examples", "examples")
     os.symlink(BUILD, "build/release")
     for tool in (ROOT / "tools").iterdir():
         os.symlink("/bin/true" if tool.name in ("install", "build") else tool, f"tools/{tool.name}")
     hosts = "".join(f"10.0.0.{number} {host}\n" for number, host in enumerate(HOSTS, 1))
-    (folder / "hosts").write_text("127.0.0.1 localhost laptop\n" + hosts)
+    (directory / "hosts").write_text("127.0.0.1 localhost laptop\n" + hosts)
     os.environ.clear()
     os.environ.update(
-        PATH="/usr/sbin:/usr/bin:/sbin:/bin", HOME=str(folder / "home"), LC_ALL="C.UTF-8", WARREN_RUN_DIR="/run/laptop"
+        PATH="/usr/sbin:/usr/bin:/sbin:/bin", HOME=str(directory / "home"), LC_ALL="C.UTF-8", WARREN_RUN_DIR="/run/laptop"
     )
     os.environ["WARREN_TEST_CACHE"] = str(CACHE)
     socket.sethostname("laptop")
-    shell(f"ip link set lo up; mount --bind {shlex.quote(str(folder))}/hosts /etc/hosts; mount -t tmpfs none /run")
+    shell(f"ip link set lo up; mount --bind {shlex.quote(str(directory))}/hosts /etc/hosts; mount -t tmpfs none /run")
 
 
 def make_hosts():
@@ -80,8 +80,8 @@ def wait_until(attempt, within_s=PATIENCE_S):
 class Terminal:
     """One shell for the whole page, so that variables and jobs last from block to block."""
 
-    def __init__(self, folder):
-        self.folder, self.count = folder, 0
+    def __init__(self, directory):
+        self.directory, self.count = directory, 0
         self.bash = subprocess.Popen(
             ["bash"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True
         )
@@ -89,7 +89,7 @@ class Terminal:
 
     def file(self, text):
         self.count += 1
-        path = self.folder / f"input{self.count}"
+        path = self.directory / f"input{self.count}"
         path.write_text(text + "\n")
         return path
 
@@ -115,8 +115,8 @@ class Terminal:
 
 
 class Reader:
-    def __init__(self, folder):
-        self.terminal = Terminal(folder)
+    def __init__(self, directory):
+        self.terminal = Terminal(directory)
         self.foreground = None  # the command in the reader's other terminal
         self.has_hosts = False
 
@@ -163,9 +163,9 @@ class Reader:
             wait_until(lambda: self.terminal.run(f": </dev/tcp/localhost/{port}"))
 
 
-def main(folder, *names):
-    make_machine(pathlib.Path(folder))
-    reader = Reader(pathlib.Path(folder))
+def main(directory, *names):
+    make_machine(pathlib.Path(directory))
+    reader = Reader(pathlib.Path(directory))
     for page, block in [(name, block) for name in names for block in pages.blocks((ROOT / name).read_text())]:
         if "not run" in block.marks or not block.is_command:
             continue

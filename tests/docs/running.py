@@ -21,9 +21,9 @@ def follow(*pages):
     for page in FILES.keys() & pages:
         require_file(ROOT / FILES[page], "tests/docs/install.sh")
     require_permission("create namespaces", *UNSHARE, "true")
-    with tempfile.TemporaryDirectory(prefix="warren-docs-") as folder:
+    with tempfile.TemporaryDirectory(prefix="warren-docs-") as directory:
         limit = ["timeout", "--signal=KILL", str(WITHIN)]
-        command = [*limit, *UNSHARE, sys.executable, "-B", "-m", reader.__name__, folder, *pages]
+        command = [*limit, *UNSHARE, sys.executable, "-B", "-m", reader.__name__, directory, *pages]
         done = subprocess.run(
             command, cwd=ROOT, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, check=False
         )

@@ -12,7 +12,7 @@ from tests.support.paths import ROOT
 SLOW = ("docs/guides/spring.md",)
 # Pages that describe the past may name files that no longer exist.
 HISTORY = ("CHANGELOG.md",)
-# The folders of docs whose pages are for users.
+# The directories of docs whose pages are for users.
 PARTS = ("", "tutorials/", "guides/", "reference/")
 
 
@@ -21,12 +21,12 @@ def guides():
 
 
 def all_pages():
-    folders = [
-        folder
-        for folder in ROOT.iterdir()
-        if folder.is_dir() and folder.name not in ("build", "var") and folder.name[0] != "."
+    directories = [
+        directory
+        for directory in ROOT.iterdir()
+        if directory.is_dir() and directory.name not in ("build", "var") and directory.name[0] != "."
     ]
-    found = [*ROOT.glob("*.md"), *(page for folder in folders for page in folder.rglob("*.md"))]
+    found = [*ROOT.glob("*.md"), *(page for directory in directories for page in directory.rglob("*.md"))]
     return sorted(page for page in found if "node_modules" not in page.parts and page.name not in HISTORY)
 
 

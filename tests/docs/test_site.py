@@ -31,11 +31,11 @@ UNCONVERTED = re.compile(r"<(?:p|li)>(?:(?!</?(?:p|li|pre|ul|ol)\b).)*?\n *(?:``
 @pytest.fixture(scope="module")
 def site(tmp_path_factory):
     require_programs("mkdocs")
-    folder = tmp_path_factory.mktemp("site")
-    command = [sys.executable, "-m", "mkdocs", "build", "--strict", "--site-dir", folder]
+    directory = tmp_path_factory.mktemp("site")
+    command = [sys.executable, "-m", "mkdocs", "build", "--strict", "--site-dir", directory]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
-    return folder
+    return directory
 
 
 def pages_for_users():
@@ -57,8 +57,8 @@ def test_search_leaves_out_decision_records_and_test_pages(site):
 def test_navigation_leads_to_every_page(site):
     home = (site / "index.html").read_text()
     pages = [page.relative_to(ROOT / "docs") for page in ROOT.glob("docs/**/*.md") if page.name != "README.md"]
-    folders = {str(page.with_suffix("")) for page in pages} - {"home"} | {"contents"}  # "contents" is docs/README.md
-    assert [folder for folder in sorted(folders) if f'href="{folder}/"' not in home] == []
+    directories = {str(page.with_suffix("")) for page in pages} - {"home"} | {"contents"}  # "contents" is docs/README.md
+    assert [directory for directory in sorted(directories) if f'href="{directory}/"' not in home] == []
 
 
 def test_home_page_has_the_figures_of_the_readme(site):

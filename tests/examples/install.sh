@@ -10,9 +10,9 @@ ensure_packages make g++
 
 # One build fetches Maven's plugins, so that the test can build offline.
 if ! cmp -s "$ROOT/examples/work-queue/java/pom.xml" "$CACHE/example-java/pom.xml"; then
-  folder=$(mktemp -d)
-  cp -r "$ROOT/examples/work-queue/java/." "$folder"
-  (cd "$folder" && mvn -B -q compile dependency:copy-dependencies)
-  install -D -m 644 "$folder/pom.xml" "$CACHE/example-java/pom.xml"
-  rm -rf "$folder"
+  directory=$(mktemp -d)
+  cp -r "$ROOT/examples/work-queue/java/." "$directory"
+  (cd "$directory" && mvn -B -q compile dependency:copy-dependencies)
+  install -D -m 644 "$directory/pom.xml" "$CACHE/example-java/pom.xml"
+  rm -rf "$directory"
 fi

@@ -18,11 +18,11 @@ def urls_of(*nodes):
 class Example:
     """A running example. It ends with the cluster, and pytest shows its errors after a failure."""
 
-    def __init__(self, cluster, folder, command, **variables):
+    def __init__(self, cluster, directory, command, **variables):
         self.lines = []
-        environment = {"PATH": os.environ["PATH"], "HOME": str(cluster.folder), **variables}  # without proxies
+        environment = {"PATH": os.environ["PATH"], "HOME": str(cluster.directory), **variables}  # without proxies
         self.process = subprocess.Popen(
-            command, cwd=folder, env=environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
+            command, cwd=directory, env=environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
         )
         self.reader = threading.Thread(target=self.read, daemon=True)
         self.reader.start()

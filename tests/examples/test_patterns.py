@@ -28,9 +28,9 @@ def node(cluster):
 
 
 def starter(node, script):
-    """Returns a function that starts the script with its arguments, in the folder of the cluster."""
+    """Returns a function that starts the script with its arguments, in the directory of the cluster."""
     cluster, command = node.cluster, [sys.executable, EXAMPLES / script]
-    return lambda *arguments: Example(cluster, cluster.folder, [*command, *arguments], AMQP_URL=urls_of(node))
+    return lambda *arguments: Example(cluster, cluster.directory, [*command, *arguments], AMQP_URL=urls_of(node))
 
 
 def test_each_subscriber_gets_the_topics_of_its_pattern(node):
@@ -59,7 +59,7 @@ def test_call_without_a_server_fails_and_its_request_expires(node, capfd):
 
 def test_failed_task_is_retried_after_pauses_then_parked_and_redriven(node):
     retry = starter(node, "delayed-retry/retry.py")
-    (node.cluster.folder / "present").write_text("abc")
+    (node.cluster.directory / "present").write_text("abc")
     retry("send", "missing", "present").finish()
     began = time.monotonic()
     worker = retry("work")
@@ -70,7 +70,7 @@ def test_failed_task_is_retried_after_pauses_then_parked_and_redriven(node):
 
     node.ctl("redrive", "files.parked")
     assert worker.await_lines(6)[5] == failures[0]
-    (node.cluster.folder / "missing").write_text("a")
+    (node.cluster.directory / "missing").write_text("a")
     worker.await_line("missing: 1 bytes")
     await_queues(node, "messages", {"files": 0, "files.parked": 0})
 
@@ -81,7 +81,7 @@ def test_retried_orders_are_enqueued_once_while_their_nodes_are_killed(cluster):
 
     def orders(*arguments):
         command = [sys.executable, EXAMPLES / "safe-retries/orders.py", *arguments]
-        return Example(cluster, cluster.folder, command, AMQP_URLS=urls_of(*nodes))
+        return Example(cluster, cluster.directory, command, AMQP_URLS=urls_of(*nodes))
 
     sender = orders("send", "3000")
     for node in nodes[:2]:
@@ -124,15 +124,15 @@ def test_readers_replay_the_stream_from_where_they_choose(node):
 
 
 def test_caller_finds_the_running_instance_of_a_service_by_name(cluster):
-    folder = EXAMPLES / "service-by-name"
+    directory = EXAMPLES / "service-by-name"
     client = require_file(CACHE / "nacos-python", "tests/examples/install.sh")
-    assert (folder / "requirements.txt").read_text() in (client / "requirements.txt").read_text()
+    assert (directory / "requirements.txt").read_text() in (client / "requirements.txt").read_text()
     node = single(cluster)
     variables = {"PYTHONPATH": str(client), "NACOS_SERVERS": f"127.0.0.1:{node.registry_port}"}
 
     def greeter(role):
-        command = [sys.executable, "-S", "-c", WITH_LOCAL_ADDRESS, folder / "greeter.py", role]
-        return Example(cluster, cluster.folder, command, **variables)
+        command = [sys.executable, "-S", "-c", WITH_LOCAL_ADDRESS, directory / "greeter.py", role]
+        return Example(cluster, cluster.directory, command, **variables)
 
     for _ in range(2):
         server = greeter("serve")

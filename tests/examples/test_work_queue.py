@@ -18,35 +18,35 @@ INSTALLER = "tests/examples/install.sh"
 BUILD_WITHIN = 180  # seconds
 
 
-def build(folder, *command):
+def build(directory, *command):
     require_programs(command[0])
-    subprocess.run(command, cwd=folder, timeout=BUILD_WITHIN, check=True)
+    subprocess.run(command, cwd=directory, timeout=BUILD_WITHIN, check=True)
 
 
-def build_python(_folder):
+def build_python(_directory):
     pytest.importorskip("pika")
     return [sys.executable, "work_queue.py"]
 
 
-def build_java(folder):
+def build_java(directory):
     require_file(CACHE / "example-java", INSTALLER)
-    build(folder, "mvn", "--offline", "-q", "compile", "dependency:copy-dependencies")
+    build(directory, "mvn", "--offline", "-q", "compile", "dependency:copy-dependencies")
     return ["java", "-cp", "target/classes:target/dependency/*", "WorkQueue"]
 
 
-def build_go(folder):
-    build(folder, "go", "build", "-buildvcs=false")
+def build_go(directory):
+    build(directory, "go", "build", "-buildvcs=false")
     return ["./work-queue"]
 
 
-def build_node(folder):
-    version = json.loads((folder / "package.json").read_text())["dependencies"]["amqplib"]
+def build_node(directory):
+    version = json.loads((directory / "package.json").read_text())["dependencies"]["amqplib"]
     return amqplib_command(version, "work-queue.js")
 
 
-def build_cpp(folder):
+def build_cpp(directory):
     require_file(pathlib.Path("/usr/include/amqp.h"), INSTALLER)
-    build(folder, "make", "--always-make")
+    build(directory, "make", "--always-make")
     return ["./work-queue"]
 
 
@@ -58,10 +58,10 @@ LANGUAGES = [pytest.param(name, marks=pytest.mark.xdist_group(name)) for name in
 @pytest.fixture(scope="module", params=LANGUAGES)
 def start(request, tmp_path_factory):
     """Builds the example, and returns a function that starts it."""
-    folder = tmp_path_factory.mktemp(request.param)
-    shutil.copytree(EXAMPLES / "work-queue" / request.param, folder, dirs_exist_ok=True)
-    command = BUILDERS[request.param](folder)
-    return lambda cluster, role: Example(cluster, folder, [*command, role], AMQP_URLS=urls_of(*cluster.nodes))
+    directory = tmp_path_factory.mktemp(request.param)
+    shutil.copytree(EXAMPLES / "work-queue" / request.param, directory, dirs_exist_ok=True)
+    command = BUILDERS[request.param](directory)
+    return lambda cluster, role: Example(cluster, directory, [*command, role], AMQP_URLS=urls_of(*cluster.nodes))
 
 
 def test_no_task_is_lost_when_the_node_and_then_the_worker_are_killed(cluster, start):

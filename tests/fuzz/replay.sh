@@ -1,5 +1,5 @@
 #!/bin/bash
-# tests/fuzz/replay.sh BUILD_FOLDER: runs every target with its corpus. The last line is 'N passed, N failed, N skipped'.
+# tests/fuzz/replay.sh BUILD_DIRECTORY: runs every target with its corpus. The last line is 'N passed, N failed, N skipped'.
 passed=0 failed=0
 for source in "$(dirname "$0")"/*_fuzz.cpp; do
   target=$(basename "$source" _fuzz.cpp)

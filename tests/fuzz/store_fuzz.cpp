@@ -8,7 +8,7 @@
 
 #include "base/check.hpp"
 #include "tests/persist/store/store_content.hpp"
-#include "tests/persist/store/store_folder.hpp"
+#include "tests/persist/store/store_directory.hpp"
 
 using namespace warren;
 using namespace warren::persist;
@@ -22,8 +22,8 @@ std::string value_of(std::uint64_t key, std::uint64_t round) {
 }
 
 StoreFiles written_store() {
-  StoreFolder folder;
-  const auto store = folder.open_store();
+  StoreDirectory directory;
+  const auto store = directory.open_store();
   for (std::uint64_t round = 0; round < kRounds; ++round) {
     StoreContent content;
     for (std::uint64_t key = round % 3; key < 10; key += 2) {
@@ -32,7 +32,7 @@ StoreFiles written_store() {
     }
     WARREN_CHECK(store->commit(batch_of(content)).ok(), "the disk does not fail");
   }
-  return folder.files();
+  return directory.files();
 }
 
 void damage(StoreFiles& files, std::string_view how) {
@@ -67,14 +67,14 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   static const StoreFiles whole = written_store();
   StoreFiles files = whole;
   damage(files, {reinterpret_cast<const char*>(data), size});
-  StoreFolder folder(files);
+  StoreDirectory directory(files);
   const StoreContent content{{{StoreTable::bodies, "1"}, value_of(1, 1)}, {{StoreTable::chunks, "1"}, "new"}};
   {
-    const auto store = folder.open_store();
+    const auto store = directory.open_store();
     check_values_were_written(*store);
     WARREN_CHECK(store->commit(batch_of(content)).ok(), "the disk does not fail");
   }
-  const auto store = folder.open_store();
+  const auto store = directory.open_store();
   WARREN_CHECK(store->messages().empty(), "the store was repaired");
   for (const auto& [name, value] : content)
     WARREN_CHECK(read_value(*store, name.first, name.second) == value, "new values can be read");

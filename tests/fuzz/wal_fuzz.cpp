@@ -10,7 +10,7 @@
 #include "base/check.hpp"
 #include "persist/wal/reader.hpp"
 #include "persist/wal/writer.hpp"
-#include "tests/persist/memory_folder.hpp"
+#include "tests/persist/memory_directory.hpp"
 
 using namespace warren;
 using namespace warren::persist;
@@ -26,22 +26,22 @@ void append(WalWriter& writer, const std::string& payload) {
   (void)writer.append(std::move(batch));
 }
 
-WalWriter open(Folder& folder, WalTail tail, std::uint64_t salt_seed) {
+WalWriter open(Directory& directory, WalTail tail, std::uint64_t salt_seed) {
   WalSettings settings;
   settings.segment_bytes = kSegmentBytes;
   settings.salt_seed = salt_seed;
-  auto writer = WalWriter::open(folder, settings, std::move(tail));
+  auto writer = WalWriter::open(directory, settings, std::move(tail));
   WARREN_CHECK(writer.ok(), "memory does not fail");
   return std::move(*writer);
 }
 
 struct WrittenWal {
-  MemoryFolder folder;
+  MemoryDirectory directory;
   std::vector<std::string> payloads;
 
   WrittenWal() {
-    WalWriter writer = open(folder, {}, 1);
-    for (int i = 0; folder.files.size() < kFiles || i % 16 != 0; ++i) {
+    WalWriter writer = open(directory, {}, 1);
+    for (int i = 0; directory.files.size() < kFiles || i % 16 != 0; ++i) {
       payloads.push_back(std::to_string(i) + std::string(static_cast<std::size_t>(i * 37 % 500), 'p'));
       append(writer, payloads.back());
       if (i % 5 != 0) continue;
@@ -62,10 +62,10 @@ void check_order(const std::vector<std::string>& read, const std::vector<std::st
   }
 }
 
-WalReport read(MemoryFolder& folder, std::vector<std::string>& payloads) {
+WalReport read(MemoryDirectory& directory, std::vector<std::string>& payloads) {
   payloads.clear();
   std::uint64_t last = 0;
-  auto report = read_wal(folder, 0, WalStart{1, 0}, [&](BatchLocation location, std::string_view payload) {
+  auto report = read_wal(directory, 0, WalStart{1, 0}, [&](BatchLocation location, std::string_view payload) {
     WARREN_CHECK(location.lsn > last, "LSNs ascend");
     last = location.lsn;
     payloads.emplace_back(payload);
@@ -75,8 +75,8 @@ WalReport read(MemoryFolder& folder, std::vector<std::string>& payloads) {
   return std::move(*report);
 }
 
-void damage(MemoryFolder& folder, std::string_view how) {
-  for (auto& [name, content] : folder.files) {
+void damage(MemoryDirectory& directory, std::string_view how) {
+  for (auto& [name, content] : directory.files) {
     if (how.empty()) return;
     const auto missing = static_cast<unsigned char>(how[0]) * content->bytes.size() / 255;
     content->bytes.resize(content->bytes.size() - missing);
@@ -84,7 +84,7 @@ void damage(MemoryFolder& folder, std::string_view how) {
   }
   for (; how.size() >= 3; how.remove_prefix(3)) {
     const std::size_t offset = load_big<std::uint16_t>(how.data());
-    std::string& bytes = folder.bytes("0." + std::to_string(offset / kSegmentBytes % kFiles));
+    std::string& bytes = directory.bytes("0." + std::to_string(offset / kSegmentBytes % kFiles));
     if (offset % kSegmentBytes < bytes.size()) bytes[offset % kSegmentBytes] = how[2];
   }
 }
@@ -93,21 +93,21 @@ void damage(MemoryFolder& folder, std::string_view how) {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   static const WrittenWal wal;
-  MemoryFolder folder = wal.folder.copy();
-  damage(folder, {reinterpret_cast<const char*>(data), size});
+  MemoryDirectory directory = wal.directory.copy();
+  damage(directory, {reinterpret_cast<const char*>(data), size});
   std::vector<std::string> payloads;
-  WalReport report = read(folder, payloads);
+  WalReport report = read(directory, payloads);
   check_order(payloads, wal.payloads);
 
   std::vector<std::string> expected = payloads;
   {
-    WalWriter writer = open(folder, std::move(report.tail), 2);
+    WalWriter writer = open(directory, std::move(report.tail), 2);
     for (const char* more : {"one more", "and another"}) {
       expected.emplace_back(more);
       append(writer, more);
     }
   }
-  (void)read(folder, payloads);
+  (void)read(directory, payloads);
   WARREN_CHECK(payloads == expected, "new batches follow the recovered ones");
   return 0;
 }

@@ -29,7 +29,7 @@ struct FilledMirror : MirrorFixture {
     std::vector<broker::ChunkWrite> writes;
     mirror.page_out(1 << 20, 1 << 20, now, writes);
     REQUIRE(writes.size() == 1);
-    if (stored) mirror.on_chunk_written(writes.front().key.level, writes.front().key.first);
+    if (stored) mirror.on_chunk_written(writes.front().key.priority, writes.front().key.first);
     return std::move(writes.front().messages);
   }
   const DigestResponse& response() const { return std::get<DigestResponse>(replies.back().content); }
@@ -143,7 +143,7 @@ TEST_CASE("a scan does not read chunks that are not stored yet or lie outside it
   DigestScan scan = start_digest(DigestRequest{9, 1, 9}, table.mirror);
   CHECK(continue_digest(scan, table.mirror, table.loads, table.replies));
   CHECK(table.response().digests.size() == 2);
-  const auto any = [](broker::Level, Position) { return true; };
+  const auto any = [](broker::Priority, Position) { return true; };
   CHECK_FALSE(DigestScan({9, 1, 9}, 1).next_chunk(table.mirror.chunks(), any).has_value());
   table.mirror.on_chunk_written(0, 3);
   CHECK(DigestScan({9, 1, 9}, 1).next_chunk(table.mirror.chunks(), any).has_value());

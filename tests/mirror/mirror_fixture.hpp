@@ -54,7 +54,7 @@ struct MirrorFixture {
     queues.take([&](broker::RecoveredQueue queue) {
       const broker::QueueContents contents = broker::load_contents(std::move(queue), 1, Now{1000, 50});
       broker::append_live_positions(
-          contents.storage->chunks(), [](broker::Level, Position) { return true; }, ranges);
+          contents.storage->chunks(), [](broker::Priority, Position) { return true; }, ranges);
       for (const broker::QueuedMessage& queued : contents.messages)
         ranges.push_back({queued.position, queued.position});
     });

@@ -77,7 +77,7 @@ void MirroredQueue::collect_messages() {
 void MirroredQueue::read_chunks() {
   while (!loads_.empty())
     for (const broker::ChunkRequest& load : std::exchange(loads_, {})) {
-      const auto found = store_.find({load.queue.id, load.level, load.first});
+      const auto found = store_.find({load.queue.id, load.priority, load.first});
       const auto messages = found == store_.end() ? std::vector<broker::StoredMessage>() : found->second;
       if (load.is<broker::ForDigest>()) {
         verification->on_chunk_loaded(load, messages, queue.messages());
@@ -145,7 +145,7 @@ void MirroredQueue::on_verification_message(const ReplicationMessage& message,
   while (!continue_digest(scan, *mirror, loads, answers)) {
     REQUIRE(loads.size() == 1);
     REQUIRE(loads.front().is<broker::ForDigest>());
-    const auto found = mirror_store_.find({QueueId(7), loads.front().level, loads.front().first});
+    const auto found = mirror_store_.find({QueueId(7), loads.front().priority, loads.front().first});
     REQUIRE(found != mirror_store_.end());
     CHECK(scan.on_chunk_loaded(loads.front(), found->second, mirror->chunks()));
     loads.clear();
@@ -199,14 +199,14 @@ void MirroredQueue::page_out_owner() {
   std::vector<broker::ChunkWrite> writes;
   queue.messages().page_out(200, 100, now, writes);
   for (broker::ChunkWrite& write : writes) store_[write.key] = write.messages;
-  for (const broker::ChunkWrite& write : writes) queue.messages().on_chunk_written(write.key.level, write.key.first);
+  for (const broker::ChunkWrite& write : writes) queue.messages().on_chunk_written(write.key.priority, write.key.first);
 }
 
 void MirroredQueue::page_out_mirror() {
   std::vector<broker::ChunkWrite> writes;
   mirror->page_out(200, 100, now, writes);
   for (broker::ChunkWrite& write : writes) mirror_store_[write.key] = write.messages;
-  for (const broker::ChunkWrite& write : writes) mirror->on_chunk_written(write.key.level, write.key.first);
+  for (const broker::ChunkWrite& write : writes) mirror->on_chunk_written(write.key.priority, write.key.first);
 }
 
 void MirroredQueue::set_in_sync(bool in_sync) {
@@ -226,9 +226,9 @@ std::vector<std::string> MirroredQueue::promote() {
     std::vector<broker::ChunkRequest> loads;
     next.queue.take_chunk_requests(1, loads, true);
     for (const broker::ChunkRequest& load : loads) {
-      const auto found = mirror_store_.find({load.queue.id, load.level, load.first});
+      const auto found = mirror_store_.find({load.queue.id, load.priority, load.first});
       REQUIRE(found != mirror_store_.end());
-      CHECK(next.queue.on_chunk_loaded(load.level, load.first, found->second, now, next.effects) == 0);
+      CHECK(next.queue.on_chunk_loaded(load.priority, load.first, found->second, now, next.effects) == 0);
     }
     for (const broker::GetReply& answer : next.take_events<broker::GetReply>())
       if (answer.message) keys.emplace_back(answer.message->routing_key());

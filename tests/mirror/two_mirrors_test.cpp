@@ -408,7 +408,7 @@ TEST_CASE_FIXTURE(TwoMirrors, "catch-up reads a chunk only when the store has it
   report_no_messages(kFast);
   CHECK(loads.empty());
   CHECK(progress(kFast).missing_sent == 3);
-  source.queue.messages().on_chunk_written(writes.front().key.level, writes.front().key.first);
+  source.queue.messages().on_chunk_written(writes.front().key.priority, writes.front().key.first);
   report_no_messages(kSlow);
   REQUIRE(loads.size() == 1);
   // The queue drops all its messages before the chunk arrives.

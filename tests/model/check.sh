@@ -12,10 +12,10 @@ case "$*" in
 esac
 
 ensure_packages spin gcc
-folder=$(mktemp -d)
-trap 'rm -rf "$folder"' EXIT
-cp "$ROOT"/tests/model/*.pml "$folder"
-cd "$folder"
+directory=$(mktemp -d)
+trap 'rm -rf "$directory"' EXIT
+cp "$ROOT"/tests/model/*.pml "$directory"
+cd "$directory"
 passed=0
 failed=0
 

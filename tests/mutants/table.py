@@ -1,7 +1,7 @@
 """Reads the table of mutants, and writes a copy of the tree that contains them (README.md).
 
 python3 -m tests.mutants.table --check      verifies that the table fits the sources
-python3 -m tests.mutants.table FOLDER       writes the copy, and leaves its unchanged files alone
+python3 -m tests.mutants.table DIRECTORY       writes the copy, and leaves its unchanged files alone
 """
 
 import collections
@@ -11,11 +11,11 @@ import re
 import sys
 import tomllib
 
-from tests.tidy.modules import FOLDERS
+from tests.tidy.modules import DIRECTORIES
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
-COPIED = [*FOLDERS, "docs", "etc", "tests"]
+COPIED = [*DIRECTORIES, "docs", "etc", "tests"]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -71,13 +71,13 @@ def mutated_files():
     return files, errors
 
 
-def write_copy(folder, mutated):
+def write_copy(directory, mutated):
     """A file that has its contents already keeps its time, so that the build does not compile it again."""
     paths = [*ROOT.iterdir(), *(path for top in COPIED for path in (ROOT / top).rglob("*"))]
     for path in (path for path in paths if path.is_file() and "__pycache__" not in path.parts):
         name = str(path.relative_to(ROOT))
         contents = mutated[name].encode() if name in mutated else path.read_bytes()
-        target = folder / name
+        target = directory / name
         if not target.exists() or target.read_bytes() != contents:
             target.parent.mkdir(parents=True, exist_ok=True)
             target.write_bytes(contents)

@@ -37,7 +37,7 @@ test_single_container() {
   podman run --rm --read-only --user 999:999 --hostname broker --network none "$IMAGE" bash -c "$(cat tests/package/in_container.sh)"
 }
 
-# The folder and the cookie belong to root, as the engine and an operator leave them. A second container has only the cookie.
+# The directory and the cookie belong to root, as the engine and an operator leave them. A second container has only the cookie.
 test_start_as_root() {
   local mounts=(--volume "$work/cookie:/var/lib/rabbitmq/.erlang.cookie:ro")
   mkdir "$work/data"

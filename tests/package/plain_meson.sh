@@ -2,17 +2,17 @@
 # Builds, tests and installs with Meson's own commands, and checks what is installed. It needs no root.
 source "$(dirname "$0")/../../tools/lib.sh"
 cd "$ROOT"
-folder=build/plain
+directory=build/plain
 target=$(mktemp -d)
 trap 'rm -rf "$target"' EXIT
 set -x
 
-rm -rf "$folder"
-meson setup "$folder"
-meson compile -C "$folder"
-test ! -e "$folder/tests/base-tests"
-meson test -C "$folder" --print-errorlogs "$@"
-meson install -C "$folder" --destdir "$target"
+rm -rf "$directory"
+meson setup "$directory"
+meson compile -C "$directory"
+test ! -e "$directory/tests/base-tests"
+meson test -C "$directory" --print-errorlogs "$@"
+meson install -C "$directory" --destdir "$target"
 
 cd "$target/usr/local"
 for program in warren warrenctl warren-perf warren-logdump rabbitmqctl; do
@@ -24,6 +24,6 @@ grep -q '^ExecStart=/usr/local/bin/warren .* /usr/local/etc/warren/warren.conf$'
 bin/warren --check-config etc/warren/warren.conf
 
 echo 'heartbeat = 17' >>etc/warren/warren.conf
-meson install -C "$ROOT/$folder" --destdir "$target" --quiet
+meson install -C "$ROOT/$directory" --destdir "$target" --quiet
 grep -qx 'heartbeat = 17' etc/warren/warren.conf
 echo "1 passed, 0 failed, 0 skipped"

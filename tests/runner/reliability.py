@@ -84,7 +84,7 @@ def filled(page, paths):
 
 
 def run_all():
-    """Returns the folder of the logs. A failure is a result, so it stops nothing."""
+    """Returns the directory of the logs. A failure is a result, so it stops nothing."""
     logs = ROOT / "build/test-logs"
     subprocess.run([ROOT / "tools/test", "--all"], check=False)
     print(f"The soak takes an hour; its output is in {logs}/soak.log", flush=True)
@@ -98,16 +98,16 @@ def run_all():
 def main():
     parser = argparse.ArgumentParser(prog="tools/reliability", description=__doc__)
     parser.add_argument(
-        "--logs", type=pathlib.Path, metavar="FOLDER", help="run nothing, and read these logs, such as build/test-logs"
+        "--logs", type=pathlib.Path, metavar="DIRECTORY", help="run nothing, and read these logs, such as build/test-logs"
     )
     parser.add_argument(
-        "--soak", type=pathlib.Path, metavar="LOG", help="with --logs: the output of the soak (FOLDER/soak.log)"
+        "--soak", type=pathlib.Path, metavar="LOG", help="with --logs: the output of the soak (DIRECTORY/soak.log)"
     )
     options = parser.parse_args()
     if options.soak and not (options.logs and options.soak.is_file()):
         parser.error("--soak needs --logs, and a file that exists")
     if options.logs and not options.logs.is_dir():
-        parser.error(f"{options.logs} is not a folder")
+        parser.error(f"{options.logs} is not a directory")
     paths = {path.stem: path for path in (options.logs or run_all()).glob("*.log")} | (
         {"soak": options.soak} if options.soak else {}
     )

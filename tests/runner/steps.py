@@ -24,7 +24,7 @@ CONFORMANCE_JOBS = 6
 PYTEST = f"env -u CI {sys.executable} -m pytest -p tests.runner.outcomes -q -rN"
 SHOVELS_REFERENCE = "tests/scenarios/shovels/test_reference_rabbitmq.py"  # needs RabbitMQ 3.13 and 4, which only --all installs
 DIFFERENTIAL = "tests/differential/test_differences.py tests/differential/test_tooling.py tests/differential/ctl/test_sequences.py"
-KEYCLOAK = "tests/scenarios/logins/test_keycloak.py"
+KEYCLOAK = "tests/scenarios/auth/test_keycloak.py"
 OPENAPI_TOOLS = "tests/clients/test_openapi_tools.py"
 MEMORY_LIMIT = "tests/scenarios/bounds/test_memory_limit.py"  # writes about 25 GB
 TENANT_FUZZER = "tests/scenarios/bounds/test_tenant.py -k random"
@@ -53,8 +53,8 @@ def live(name, command, *needs):
     return Step(name, command, "nodes", ("build", *needs), limit_s=1200)
 
 
-def scenarios(folder, *needs, jobs=SCENARIO_JOBS, options=""):
-    return live(folder, f"{PYTEST} -n {jobs} tests/scenarios/{folder} {options}", *needs)
+def scenarios(directory, *needs, jobs=SCENARIO_JOBS, options=""):
+    return live(directory, f"{PYTEST} -n {jobs} tests/scenarios/{directory} {options}", *needs)
 
 
 def calm(step):
@@ -98,7 +98,7 @@ def continuous():
         Step("install-registry", "tests/scenarios/registry/install.sh", "install"),
         Step("install-examples", "tests/examples/install.sh", "install"),
         Step("install-web", "tools/install lmdb-utils && tests/scenarios/web/install.sh", "install"),
-        Step("install-logins", "tests/scenarios/logins/install.sh", "install"),
+        Step("install-auth", "tests/scenarios/auth/install.sh", "install"),
         Step("install-documents", "tests/docs/install.sh", "install"),
         Step("install-site", "tools/install mkdocs mkdocs-material", "install"),
         Step("install-clang-tidy", "tests/tidy/install.sh", "install"),
@@ -118,15 +118,15 @@ def continuous():
         live("crash-full-disk", f"{PYTEST} tests/crash/test_full_disk.py", clients),
         live("crash-backlog", f"{PYTEST} tests/crash/test_backlog.py", clients, "build-tools"),
         live("crash-damage", f"{PYTEST} tests/crash/test_damage.py", clients),
-        live("documents", f"{PYTEST} -n {SCENARIO_JOBS} tests/docs/test_pages.py", clients, operators, "install-documents", "install-logins", "build-tools"),
+        live("documents", f"{PYTEST} -n {SCENARIO_JOBS} tests/docs/test_pages.py", clients, operators, "install-documents", "install-auth", "build-tools"),
         live("baselines", f"{PYTEST} -n 3 tests/scenarios/upgrade/test_baselines.py tests/scenarios/upgrade/test_incidents.py"),
         Step("site", f"{PYTEST} tests/docs/test_site.py", "compute", ("install-site",)),
         live("examples", f"{PYTEST} -n 3 tests/examples", "install-examples"),
         scenarios("doctor", "build-tools"),
         scenarios("bounds", jobs=2, options=f"--ignore {MEMORY_LIMIT} --ignore {PORT_FUZZER}"),
-        live("ports", f"{PYTEST} {PORT_FUZZER} --fuzz-seconds 15", "install-logins"),
+        live("ports", f"{PYTEST} {PORT_FUZZER} --fuzz-seconds 15", "install-auth"),
         scenarios("administration", "install-web"),
-        scenarios("logins", "install-logins", "install-web", options=f"--ignore {KEYCLOAK}"),
+        scenarios("auth", "install-auth", "install-web", options=f"--ignore {KEYCLOAK}"),
         scenarios("web", "install-web", "build-tools"),
         Step("clang-tidy-changed", f"{CLANG_TIDY} --changed --cpu-seconds 60", "compute", ("install-clang-tidy", "build")),
         Step("allocations", "build/release/tests/bench/bench-stages --allocations", "compute", ("build-tools",), tests=1),
@@ -144,7 +144,7 @@ def remaining():
         Step("install-rabbitmq", "tests/differential/install.sh && tests/differential/install.sh 4.2.5", "install"),
         # Debian has no Helm. It comes from conda-forge, like RabbitMQ, and --ci needs nothing from there.
         Step("install-helm", "tests/scenarios/helm/install.sh", "install"),
-        Step("install-keycloak", "tests/scenarios/logins/install.sh --keycloak", "install", ("install-logins",)),
+        Step("install-keycloak", "tests/scenarios/auth/install.sh --keycloak", "install", ("install-auth",)),
         Step("install-sequels", "tests/docs/install.sh --sequels", "install"),
         Step("install-openapi-tools", "tests/clients/install.sh --openapi-tools", "install", ("install-clients",)),
         Step("install-kubernetes", "tests/scenarios/kubernetes/install.sh", "install"),
@@ -168,11 +168,11 @@ def remaining():
         calm(Step("memory-limit", f"{PYTEST} {MEMORY_LIMIT}", "nodes", ("build",), 3600)),
         calm(live("tenant-asan", f"WARREN_BUILD=build/asan {PYTEST} {TENANT_FUZZER} --fuzz-seconds 600 --seed {first_fresh_seed()}", "build-simulators-asan")),
         Step("work-long", f"{PYTEST} tests/scenarios/bounds/test_work.py -k random --fuzz-seconds 1200 --seed {first_fresh_seed()}", "nodes", ("build",), 1800),
-        Step("ports-long", f"{PYTEST} {PORT_FUZZER} --fuzz-seconds 1200 --seed {first_fresh_seed()}", "nodes", ("build", "install-logins"), 1800),
+        Step("ports-long", f"{PYTEST} {PORT_FUZZER} --fuzz-seconds 1200 --seed {first_fresh_seed()}", "nodes", ("build", "install-auth"), 1800),
         calm(Step("counts", f"tools/install strace valgrind && {sys.executable} -m tests.bench.figures.counts", "nodes", ("build", "build-tools"), 1200)),
         calm(Step("worst-case", f"{sys.executable} -m tests.bench.worst_case.operations", "nodes", ("build",), 3600)),
         live("keycloak", f"{PYTEST} {KEYCLOAK}", "install-keycloak", "install-web"),
-        live("logins-tsan", f"WARREN_BUILD=build/tsan {PYTEST} tests/scenarios/logins -k 'service or directory'", "lanes-tsan", "install-logins", "install-web"),
+        live("auth-tsan", f"WARREN_BUILD=build/tsan {PYTEST} tests/scenarios/auth -k 'service or directory'", "lanes-tsan", "install-auth", "install-web"),
         calm(live("sequels", f"{PYTEST} -n {SCENARIO_JOBS} tests/docs/test_sequels.py", "install-sequels")),
         live("openapi-tools", f"{PYTEST} {OPENAPI_TOOLS}", "install-openapi-tools"),
         scenarios("helm", "install-helm"),

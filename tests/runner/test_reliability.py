@@ -51,11 +51,11 @@ def test_every_named_step_and_scenario_exists():
     assert tests
     for step, prefix in tests:
         assert step in known
-        folder = ROOT / "tests/scenarios" / step
+        directory = ROOT / "tests/scenarios" / step
         if prefix.endswith(".py"):
-            assert (folder / prefix).exists()
+            assert (directory / prefix).exists()
         elif prefix:
             function = prefix.partition("[")[0]
-            assert any(f"\ndef {function}" in path.read_text() for path in folder.glob("test_*.py")), (
+            assert any(f"\ndef {function}" in path.read_text() for path in directory.glob("test_*.py")), (
                 f"{step}: {prefix}"
             )

@@ -91,8 +91,8 @@ broker::MessageRef message(std::string_view body) {
 }  // namespace
 
 TEST_CASE("an AMQP client logs in, publishes, gets its message and closes, in plain text and over TLS") {
-  const PemFolder folder;
-  const CertificateAuthority authority(folder, "ca");
+  const PemDirectory directory;
+  const CertificateAuthority authority(directory, "ca");
   const auto context = load_tls_context(authority.create_node_files("node"));
   for (const TlsContext* const tls : {static_cast<const TlsContext*>(nullptr), context.get()}) {
     CAPTURE(tls);

@@ -80,8 +80,8 @@ TEST_CASE("a client in plain text is ready at once") {
 }
 
 TEST_CASE("a TLS client without a certificate is ready after the handshake, and its first data is kept") {
-  const PemFolder folder;
-  const CertificateAuthority authority(folder, "ca");
+  const PemDirectory directory;
+  const CertificateAuthority authority(directory, "ca");
   for (const bool verify : {false, true}) {
     Entrance entrance(with_tls(authority.create_server_files("server", verify)));
     const TlsContext context(unverified_context());
@@ -103,8 +103,8 @@ TEST_CASE("a TLS client without a certificate is ready after the handshake, and 
 }
 
 TEST_CASE("the certificate of a TLS client names its user") {
-  const PemFolder folder;
-  const CertificateAuthority authority(folder, "ca");
+  const PemDirectory directory;
+  const CertificateAuthority authority(directory, "ca");
   Entrance entrance(with_tls(authority.create_server_files("server", true)));
   const auto context = load_tls_context(authority.create_node_files("client"));
   SSL_CTX_set_max_proto_version(context->get(), TLS1_2_VERSION);
@@ -120,9 +120,9 @@ TEST_CASE("the certificate of a TLS client names its user") {
 }
 
 TEST_CASE("a client with an invalid certificate, or without a required one, is rejected") {
-  const PemFolder folder;
-  const CertificateAuthority authority(folder, "ca");
-  const CertificateAuthority stranger(folder, "stranger");
+  const PemDirectory directory;
+  const CertificateAuthority authority(directory, "ca");
+  const CertificateAuthority stranger(directory, "stranger");
   server::TlsSettings files = authority.create_server_files("server", true);
   files.requires_peer_certificate = true;
   Entrance entrance(with_tls(files));
@@ -136,8 +136,8 @@ TEST_CASE("a client with an invalid certificate, or without a required one, is r
 }
 
 TEST_CASE("a client in plain text is rejected at once by a listener with TLS") {
-  const PemFolder folder;
-  const CertificateAuthority authority(folder, "ca");
+  const PemDirectory directory;
+  const CertificateAuthority authority(directory, "ca");
   Entrance entrance(with_tls(authority.create_server_files("server")));
   StreamUser client = entrance.connect("AMQP\x01\x01\x09\x01");
   CHECK_FALSE(entrance.admits(client));
@@ -145,8 +145,8 @@ TEST_CASE("a client in plain text is rejected at once by a listener with TLS") {
 }
 
 TEST_CASE("a client gets a session ticket only if the settings say so, and resumes its session with its certificate") {
-  const PemFolder folder;
-  const CertificateAuthority authority(folder, "ca");
+  const PemDirectory directory;
+  const CertificateAuthority authority(directory, "ca");
   TlsSettings settings = authority.create_server_files("server", true);
   CHECK(SSL_CTX_get_num_tickets((*TlsContext::read(settings, "ssl_options"))->get()) == 0);
   settings.sends_session_tickets = true;
@@ -187,8 +187,8 @@ TEST_CASE("the addresses of a client behind a proxy are those of the PROXY heade
 }
 
 TEST_CASE("a PROXY header may come before the TLS handshake") {
-  const PemFolder folder;
-  const CertificateAuthority authority(folder, "ca");
+  const PemDirectory directory;
+  const CertificateAuthority authority(directory, "ca");
   server::AmqpListenerSettings settings = behind_proxy();
   settings.tls = authority.create_server_files("server");
   Entrance entrance(settings);

@@ -1,5 +1,5 @@
-// A node with a disk in one thread: shards with their WALs in an in-memory folder, and an in-memory store. Clients send
-// and receive strings. It can lose its power and restart.
+// A node with a disk in one thread: shards with their WALs in an in-memory directory, and an in-memory store. Clients
+// send and receive strings. It can lose its power and restart.
 #pragma once
 
 #include <doctest/doctest.h>
@@ -24,7 +24,7 @@
 #include "shard/storage/recovery.hpp"
 #include "shard/storage/run_store_job.hpp"
 #include "tests/broker/session/method_reader.hpp"
-#include "tests/persist/memory_folder.hpp"
+#include "tests/persist/memory_directory.hpp"
 #include "tests/persist/memory_store.hpp"
 
 namespace warren::shard::testing {
@@ -48,7 +48,7 @@ class DiskNode {
     start(shards);
   }
 
-  persist::MemoryFolder folder;
+  persist::MemoryDirectory directory;
   persist::MemoryStore store;
   std::vector<std::string> log;  // without the lines about clients
   raft::SnapshotBytes snapshot;  // the last response to TakeSnapshot
@@ -66,7 +66,7 @@ class DiskNode {
     batches_.clear();
     output_.clear();
     syncs_left_ = kUnlimited;
-    folder.lose_power();
+    directory.lose_power();
     start(shards);
   }
 
@@ -156,7 +156,7 @@ class DiskNode {
   static ShardIndex shard_of(SessionId session) { return static_cast<ShardIndex>(session.value / 1000); }
 
   void start(ShardIndex shards) {
-    Result<RecoveredNode, persist::IoError> recovered = recover(folder, store, shards, storage_, now_);
+    Result<RecoveredNode, persist::IoError> recovered = recover(directory, store, shards, storage_, now_);
     REQUIRE(recovered.ok());
     for (std::string& line : recovered->log) log.push_back(std::move(line));
     shards_.resize(shards);
@@ -167,7 +167,7 @@ class DiskNode {
       journal.shard = index;
       journal.segment_bytes = std::max<std::uint64_t>(storage_.segment_bytes, 8192);
       Result<persist::WalWriter, persist::IoError> writer =
-          persist::WalWriter::open(folder, journal, std::move(part.tail));
+          persist::WalWriter::open(directory, journal, std::move(part.tail));
       REQUIRE(writer.ok());
       shards_[index].wal.emplace(std::move(*writer));
       ShardSettings settings;

@@ -62,7 +62,7 @@ struct LongBodyNode {
     node.take_output(client);
   }
   bool has_body_in_wal() const {
-    return std::ranges::any_of(node.folder.files, [](const auto& file) {
+    return std::ranges::any_of(node.directory.files, [](const auto& file) {
       return file.second->bytes.find(kLongBody.substr(0, 100)) != std::string::npos;
     });
   }
@@ -154,25 +154,25 @@ TEST_CASE("a large message that reaches two queues in different steps is written
   };
   const auto copies_in_wal = [&] {
     std::size_t bytes = 0;
-    for (const auto& [name, file] : node.folder.files) bytes += std::ranges::count(file->bytes, 'L');
+    for (const auto& [name, file] : node.directory.files) bytes += std::ranges::count(file->bytes, 'L');
     return bytes / large->body_bytes();
   };
   enqueue_large("one", 0);
-  REQUIRE(node.folder.files.size() == 1);
+  REQUIRE(node.directory.files.size() == 1);
   SUBCASE("in the same segment") {
     enqueue_large("two", 0);
     CHECK(copies_in_wal() == 1);
   }
   SUBCASE("the second record begins a segment, and the first one is recycled") {
     enqueue_large("two", 13'000);
-    REQUIRE(node.folder.files.size() == 2);
+    REQUIRE(node.directory.files.size() == 2);
     CHECK(copies_in_wal() == 1);
     // The third segment lets the checkpoint pass the first one.
-    while (node.folder.files.size() < 3) node.publish(client, "other", std::string(500, '.'));
+    while (node.directory.files.size() < 3) node.publish(client, "other", std::string(500, '.'));
     node.advance(2000);
   }
   SUBCASE("in a later segment it is written again") {
-    while (node.folder.files.size() < 2) node.publish(client, "other", std::string(500, '.'));
+    while (node.directory.files.size() < 2) node.publish(client, "other", std::string(500, '.'));
     enqueue_large("two", 0);
     CHECK(copies_in_wal() == 2);
   }
@@ -311,7 +311,7 @@ TEST_CASE("WAL segments are released while a queue still has their messages") {
   const SessionId client = node.connect(0);
   node.send(client, "queue.declare queue='q' durable=1");
   for (int i = 0; i < 200; ++i) node.publish(client, "q", std::string(900, '.'));
-  CHECK(node.folder.files.size() < 8);
+  CHECK(node.directory.files.size() < 8);
   node.restart(1);
   const SessionId again = node.connect(0);
   node.send(again, "queue.declare queue='q' durable=1 passive=1");
@@ -463,14 +463,14 @@ TEST_CASE("a queue accepts messages in its last epoch, and afterwards only deliv
 }
 
 TEST_CASE("recovery refuses a catalog of a higher feature level") {
-  persist::MemoryFolder folder;
+  persist::MemoryDirectory directory;
   persist::MemoryStore store;
   broker::CatalogCounters counters;
   counters.feature_level = kFeatureLevel + 1;
   StoreJob job;
   job.definitions.push_back({broker::counters_key(), broker::encode(counters), false});
   REQUIRE(run_store_job(job, store).ok());
-  const auto recovered = recover(folder, store, 1, small_storage(), {});
+  const auto recovered = recover(directory, store, 1, small_storage(), {});
   REQUIRE_FALSE(recovered.ok());
   CHECK(recovered.error().message.find("install a version that supports that level") != std::string::npos);
 }

@@ -62,8 +62,8 @@ def entered(command, symbols):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("folder", type=pathlib.Path, help="of the build")
-    command = seeds.command(parser.parse_args().folder, "overload", 1, seeds.USUAL_COUNTS["overload"])
+    parser.add_argument("directory", type=pathlib.Path, help="of the build")
+    command = seeds.command(parser.parse_args().directory, "overload", 1, seeds.USUAL_COUNTS["overload"])
     missed = set(FUNCTIONS) - entered(command, symbols_of(command[0]))
     for function in sorted(missed):
         print(f"FAIL {function} -- not entered by {' '.join(command)}")

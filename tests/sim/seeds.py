@@ -50,15 +50,15 @@ SEARCHED_SEEDS_MAX = 6000
 SEEDS_PER_PROCESS = 10
 
 
-def command(folder, simulator, seed, count=1):
+def command(directory, simulator, seed, count=1):
     program, *options = SIMULATORS[simulator].split()
-    return [str(folder / program), *options, "--seed", str(seed), "--seeds", str(count)]
+    return [str(directory / program), *options, "--seed", str(seed), "--seeds", str(count)]
 
 
-def violations(folder, simulator, first, count=1, mutant=None):
+def violations(directory, simulator, first, count=1, mutant=None):
     """Returns {seed: what failed}. A process that crashes leaves its other seeds unchecked, so they are tried one by one."""
     environment = os.environ | {"WARREN_MUTANT": mutant or ""}
-    words = command(folder, simulator, first, count)
+    words = command(directory, simulator, first, count)
     done = subprocess.run(words, env=environment, capture_output=True, text=True, errors="replace", check=False)
     if done.returncode == 64:
         raise SystemExit(f"FAIL {' '.join(done.args)}: wrong options")
@@ -69,7 +69,7 @@ def violations(folder, simulator, first, count=1, mutant=None):
         return {int(seed): text for seed, text in reversed(named)}
     if count == 1:
         return {first: f": exit code {done.returncode}: {done.stderr[-3000:]}"}
-    alone = {seed: text for one in range(first, first + count) for seed, text in violations(folder, simulator, one, 1, mutant).items()}
+    alone = {seed: text for one in range(first, first + count) for seed, text in violations(directory, simulator, one, 1, mutant).items()}
     return alone or {first: f": exit code {done.returncode} with the {count} seeds from here: {done.stderr[-3000:]}"}
 
 
@@ -86,26 +86,26 @@ def run(options, pool):
     if options.chosen:
         parts += [(name, seed, 1) for name, seed in sorted(set(chosen_seeds().values())) if seed not in ranges.get(name, ())]
     failed = 0
-    for (simulator, _, _), found in zip(parts, pool.map(lambda part: violations(options.folder, *part), parts)):
+    for (simulator, _, _), found in zip(parts, pool.map(lambda part: violations(options.directory, *part), parts)):
         for seed, text in found.items():
-            print(f"FAIL {' '.join(command(options.folder, simulator, seed))}{text}", flush=True)
+            print(f"FAIL {' '.join(command(options.directory, simulator, seed))}{text}", flush=True)
             failed += 1
     return sum(count for _, _, count in parts) - failed, failed
 
 
-def find(folder, simulator, mutant, known):
+def find(directory, simulator, mutant, known):
     """Returns a seed that fails with the mutant and only with it, and what fails; or None. Tries the known seed first."""
     parts = [(known, 1)] if known else []
     parts += [(seed, SEEDS_PER_PROCESS) for seed in range(1, SEARCHED_SEEDS_MAX, SEEDS_PER_PROCESS)]
     for first, count in parts:
-        for seed, text in sorted(violations(folder, simulator, first, count, mutant).items()):
-            if not violations(folder, simulator, seed):
+        for seed, text in sorted(violations(directory, simulator, first, count, mutant).items()):
+            if not violations(directory, simulator, seed):
                 return seed, text
     return None
 
 
-def unit_tests_fail(folder, row, mutant=""):
-    words = [str(folder / row["program"]), f"--test-case={row['test']}"]
+def unit_tests_fail(directory, row, mutant=""):
+    words = [str(directory / row["program"]), f"--test-case={row['test']}"]
     done = subprocess.run(words, env=os.environ | {"WARREN_MUTANT": mutant}, capture_output=True, check=False)
     return done.returncode != 0
 
@@ -116,22 +116,22 @@ def check_by_units(options):
     for mutant, row in tomllib.loads((TABLES / "units.toml").read_text()).items():
         if not re.search(options.only, mutant):
             continue
-        is_found = unit_tests_fail(options.folder, row, mutant) and not unit_tests_fail(options.folder, row)
+        is_found = unit_tests_fail(options.directory, row, mutant) and not unit_tests_fail(options.directory, row)
         print(f"PASS {mutant}: by a unit test" if is_found else f"FAIL {mutant} -- its unit test does not find it", flush=True)
         results.append(is_found)
     return results.count(True), results.count(False)
 
 
 def mutants(options, pool):
-    if not (options.folder.parent / f"{options.folder.name}-sources").is_dir():
-        raise SystemExit(f"FAIL {options.folder} is no build with mutants; tools/build mutants makes one")
+    if not (options.directory.parent / f"{options.directory.name}-sources").is_dir():
+        raise SystemExit(f"FAIL {options.directory} is no build with mutants; tools/build mutants makes one")
     tables = sorted(table for table in TABLES.glob("*.toml") if table.stem != "units")
     simulators = {mutant: table.stem for table in tables for mutant in tomllib.loads(table.read_text())}
     wanted = [mutant for mutant in simulators if re.search(options.only, mutant)]
     chosen = {mutant: row for mutant, row in chosen_seeds().items() if mutant in simulators}
     known = {mutant: seed for mutant, (_, seed) in chosen.items()}
     failed = 0
-    for mutant, found in zip(wanted, pool.map(lambda one: find(options.folder, simulators[one], one, known.get(one)), wanted)):
+    for mutant, found in zip(wanted, pool.map(lambda one: find(options.directory, simulators[one], one, known.get(one)), wanted)):
         if found is None:
             print(f"FAIL {mutant} -- not found in {SEARCHED_SEEDS_MAX} seeds", flush=True)
             failed += 1
@@ -153,7 +153,7 @@ def main():
     of_run, of_mutants = actions.add_parser("run"), actions.add_parser("mutants")
     for action, function in (of_run, run), (of_mutants, mutants):
         action.set_defaults(function=function)
-        action.add_argument("folder", type=pathlib.Path, help="of the build")
+        action.add_argument("directory", type=pathlib.Path, help="of the build")
     of_run.add_argument("counts", nargs="*", metavar="SIMULATOR=SEEDS", help=f"simulators: {', '.join(SIMULATORS)}; default: some of each")
     of_run.add_argument("--share", type=float, default=1, help="multiplies the numbers of seeds (1)")
     of_run.add_argument("--first", type=int, default=1, help="the first seed (1)")

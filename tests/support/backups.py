@@ -5,6 +5,6 @@ import shutil
 
 def restore(node, backup):
     node.end()
-    shutil.rmtree(node.folder / "data")
-    node.ctl("restore", backup, node.folder / "data")
+    shutil.rmtree(node.directory / "data")
+    node.ctl("restore", backup, node.directory / "data")
     return node

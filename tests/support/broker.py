@@ -32,11 +32,11 @@ class Warren(NodeProcess, Running):
     """A Warren process that the tests start, with a new data directory unless one is given."""
 
     def __init__(self, name, settings, shards, data=None):
-        folder = pathlib.Path(tempfile.mkdtemp(prefix=f"warren-{name}-"))
+        directory = pathlib.Path(tempfile.mkdtemp(prefix=f"warren-{name}-"))
         # A separate run directory keeps warrenctl from finding other brokers on this machine.
-        super().__init__(f"{name}@localhost", folder, free_port(), {**os.environ, "WARREN_RUN_DIR": str(folder)})
-        self.data = data or self.folder / "data"
-        config = self.folder / "warren.conf"
+        super().__init__(f"{name}@localhost", directory, free_port(), {**os.environ, "WARREN_RUN_DIR": str(directory)})
+        self.data = data or self.directory / "data"
+        config = self.directory / "warren.conf"
         config.write_text("".join(f"{key} = {value}\n" for key, value in settings.items()))
         self.command = [str(BUILD / "warren"), "--name", self.name, "--data-dir", str(self.data)]
         # The default cluster port, 20000 above the AMQP port, may be in use by an outgoing connection.
@@ -65,7 +65,7 @@ class Warren(NodeProcess, Running):
 
     def terminate(self):
         """Stops the process with SIGTERM. Fails if it has ended before, or does not end cleanly."""
-        log = self.folder / "log"
+        log = self.directory / "log"
         assert self.alive(), f"the broker has ended with {self.process.returncode}; {log}: {self.last_words()}"
         self.process.terminate()
         try:

@@ -14,8 +14,8 @@ class Authority:
 
     def __init__(self, cluster, name="ca"):
         require_programs("openssl")
-        self.folder, self.name = cluster.folder, name
-        self.certificate, self.key = self.folder / f"{name}.pem", self.folder / f"{name}.key"
+        self.directory, self.name = cluster.directory, name
+        self.certificate, self.key = self.directory / f"{name}.pem", self.directory / f"{name}.key"
         usage = ("-addext", "keyUsage=critical,keyCertSign")  # Python 3.13 trusts no authority without it
         self.request("-x509", *usage, "-out", self.certificate, key=self.key, subject=name)
 
@@ -26,7 +26,7 @@ class Authority:
 
     def certify(self, name):
         """Returns the files of a new certificate for this name, and of its key."""
-        key, request, certificate = (self.folder / f"{name}-{self.name}.{end}" for end in ("key", "csr", "pem"))
+        key, request, certificate = (self.directory / f"{name}-{self.name}.{end}" for end in ("key", "csr", "pem"))
         self.request("-out", request, key=key, subject=name)
         signer = ("-CA", self.certificate, "-CAkey", self.key, "-CAcreateserial")
         openssl("x509", "-req", "-in", request, *signer, "-out", certificate)
@@ -36,7 +36,7 @@ class Authority:
         """Writes a configuration file with a new certificate for this node. Returns its path."""
         certificate, key = self.certify(name)
         return configuration(
-            self.folder / f"{name}-{self.name}.conf",
+            self.directory / f"{name}-{self.name}.conf",
             cacertfile=(trusted or self).certificate,
             certfile=certificate,
             keyfile=key,

@@ -34,10 +34,10 @@ class Node(NodeProcess):
     named = True  # whether the command line has --name
 
     def __init__(self, cluster, name, options):
-        super().__init__(f"{name}@{self.host}", cluster.folder / name, free_port(), dict(cluster.environment))
+        super().__init__(f"{name}@{self.host}", cluster.directory / name, free_port(), dict(cluster.environment))
         self.cluster = cluster
         self.short = name
-        self.folder.mkdir()
+        self.directory.mkdir()
         self.cluster_port = free_port()
         self.ports = ["--amqp-port", str(self.port), "--cluster-port", str(self.cluster_port)]
         self.options = list(options)
@@ -46,7 +46,7 @@ class Node(NodeProcess):
 
     def launch(self, *options):
         """Starts the process without waiting for it."""
-        command = [*self.prefix, str((self.version or BUILD) / "warren"), "--data-dir", str(self.folder / "data")]
+        command = [*self.prefix, str((self.version or BUILD) / "warren"), "--data-dir", str(self.directory / "data")]
         command += ["--name", self.name] if self.named else []
         return self.spawn([*command, *self.ports, *self.options, *options])
 
@@ -170,21 +170,21 @@ def lose_power(*nodes):
 
 
 def take_snapshot(node):
-    subprocess.run(["cp", "-a", "--sparse=always", node.folder / "data", node.folder / "snapshot"], check=True)
+    subprocess.run(["cp", "-a", "--sparse=always", node.directory / "data", node.directory / "snapshot"], check=True)
 
 
 def return_to_snapshot(node):
-    shutil.rmtree(node.folder / "data")
-    (node.folder / "snapshot").rename(node.folder / "data")
+    shutil.rmtree(node.directory / "data")
+    (node.directory / "snapshot").rename(node.directory / "data")
 
 
 class Cluster:
     """Nodes in one directory, with one secret and one run directory."""
 
     def __init__(self):
-        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="warren-cluster-"))
-        (self.folder / "run").mkdir(mode=0o700)
-        self.environment = {**os.environ, "WARREN_RUN_DIR": str(self.folder / "run"), "HOME": str(self.folder)}
+        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="warren-cluster-"))
+        (self.directory / "run").mkdir(mode=0o700)
+        self.environment = {**os.environ, "WARREN_RUN_DIR": str(self.directory / "run"), "HOME": str(self.directory)}
         self.environment.pop("WARREN_NODENAME", None)
         self.nodes, self.sockets = [], []
         self.cleanup = contextlib.ExitStack()
@@ -195,7 +195,7 @@ class Cluster:
 
     def configured(self, *settings):
         """Returns the options that give a node these lines as its configuration."""
-        with tempfile.NamedTemporaryFile("w", suffix=".conf", dir=self.folder, delete=False) as file:
+        with tempfile.NamedTemporaryFile("w", suffix=".conf", dir=self.directory, delete=False) as file:
             file.write("\n".join(settings) + "\n")
         return ("--config", file.name)
 
@@ -222,7 +222,7 @@ class Cluster:
         return list(nodes)
 
     def end(self):
-        """Kills the nodes, and ends all else that belongs to the cluster. Its folder stays."""
+        """Kills the nodes, and ends all else that belongs to the cluster. Its directory stays."""
         for client in self.sockets:
             client.close()
         for node in self.nodes:
@@ -235,4 +235,4 @@ class Cluster:
     def __exit__(self, error_type, *_):
         self.end()
         if error_type is None:
-            shutil.rmtree(self.folder)
+            shutil.rmtree(self.directory)

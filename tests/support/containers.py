@@ -12,21 +12,21 @@ SECRET = "a-secret-of-the-operator"  # stands for the cookie and for the passwor
 
 
 class Container(HostedNode):
-    """Has the variables of the Dockerfile, with paths in its own folder, and those of the manifest."""
+    """Has the variables of the Dockerfile, with paths in its own directory, and those of the manifest."""
 
     command = ("rabbitmq-server",)
 
     def __init__(self, cluster, hosts, name, settings, variables, probe):
         super().__init__(cluster, hosts, name)
         self.port, self.probe = 5672, probe
-        (self.folder / "rabbitmq.conf").write_text(settings)
+        (self.directory / "rabbitmq.conf").write_text(settings)
         paths = {
             "HOME": "",
             "WARREN_RUN_DIR": "run",
             "RABBITMQ_CONFIG_FILE": "rabbitmq.conf",
             "RABBITMQ_MNESIA_BASE": "mnesia",
         }
-        self.environment |= {key: str(self.folder / path) for key, path in paths.items()}
+        self.environment |= {key: str(self.directory / path) for key, path in paths.items()}
         programs = f"{BUILD}:{ROOT / 'etc/container'}:{self.environment['PATH']}"
         self.environment |= {"PATH": programs, "RABBITMQ_NODENAME": "rabbit", **variables}
         cluster.nodes.append(self)

@@ -9,7 +9,7 @@ CPU_GROUPS = _ROOT if _IS_V2 else _ROOT / "cpu"
 
 
 def group_of(pid):
-    """Returns the folder of the cgroup that controls the CPU time of the process."""
+    """Returns the directory of the cgroup that controls the CPU time of the process."""
     for line in pathlib.Path(f"/proc/{pid}/cgroup").read_text().splitlines():
         _, controllers, path = line.split(":", 2)
         group = CPU_GROUPS / path.lstrip("/")

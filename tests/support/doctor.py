@@ -34,7 +34,7 @@ def with_messages(members):
 
 
 def healthy(cluster, *kinds, settings=""):
-    config = cluster.folder / "care.conf"
+    config = cluster.directory / "care.conf"
     config.write_text(settings)
     return with_messages(cluster.form(*(kinds or ["disc"]), options=("--config", str(config))))
 

@@ -33,7 +33,7 @@ def shovel_there_and_back(node, rabbit, authority, tls_port):
         shovel(node, name, src_queue=name, dest_uri=address, dest_queue=name)
         shovel(node, f"{name} back", src_uri=address, src_queue=name, dest_queue=f"{name} back")
         assert receive(node, f"{name} back", 10) == bodies
-    expired = authority.folder / "expired.pem"
+    expired = authority.directory / "expired.pem"
     openssl("x509", "-in", authority.certificate, "-signkey", authority.key, "-days", "-1", "-out", expired)
     for name, address, reason in (
         ("name", f"{secure}&server_name_indication=other", "mismatch"),

@@ -27,10 +27,10 @@ def running_cluster(request):
     finally:
         cluster.end()
     if request.session.testsfailed == failures_before:
-        shutil.rmtree(cluster.folder)
+        shutil.rmtree(cluster.directory)
         return
-    print(f"logs and data are in {cluster.folder}")
-    for log in sorted(cluster.folder.glob("*/log")):
+    print(f"logs and data are in {cluster.directory}")
+    for log in sorted(cluster.directory.glob("*/log")):
         show_log(log)
 
 
@@ -45,9 +45,9 @@ def running_broker(request, name, settings=None, data=None):
     finally:
         broker.terminate()
     if request.session.testsfailed == failures_before:
-        shutil.rmtree(broker.folder)
+        shutil.rmtree(broker.directory)
     else:
-        show_log(broker.folder / "log")
+        show_log(broker.directory / "log")
 
 
 @contextlib.contextmanager

@@ -136,7 +136,7 @@ def fill_and_page_out(owner, bodies, queue="m"):
     """Like fill(), for a megabyte and the settings PAGED. Returns a body that the owner has only on its disk.
 
     A message stays in memory until the commit of its chunk has ended. The next commit begins only then."""
-    path, middle, split = owner.folder / "data/store/bodies", bodies[len(bodies) // 2], len(bodies) * 2 // 3
+    path, middle, split = owner.directory / "data/store/bodies", bodies[len(bodies) // 2], len(bodies) * 2 // 3
     for part in (bodies[:split], bodies[split:]):
         fill(owner, part, queue)
         body = middle if middle in part else part[len(part) // 2]

@@ -82,7 +82,7 @@ def namespaced_nodes(cluster, names, *settings, ram=""):
     """
     network = Network(cluster, len(names))
     named = {name: f"{name}@{network.net}.{i + 1}" for i, name in enumerate(names)}
-    config = cluster.folder / "far.conf"
+    config = cluster.directory / "far.conf"
     config.write_text("\n".join(["loopback_users = none", *settings, ""]).format_map(named))
     members = [NamespacedNode(cluster, name, ["--config", str(config)], network, i + 1) for i, name in enumerate(names)]
     cluster.nodes += members

@@ -30,16 +30,16 @@ HOST = host_name()
 
 def operated(cluster, names=("rabbit", "b", "c"), settings="", host=HOST, options=()):
     """Forms a cluster of nodes with these names on this host. Each node has an `http_port` and a `metrics_port`."""
-    cluster.environment["PATH"] = link_tools(cluster.folder / "bin")
+    cluster.environment["PATH"] = link_tools(cluster.directory / "bin")
     members = [cluster.node(name, *options) for name in names]
     for node in members:
         node.name = f"{node.short}@{host}"
         node.http_port, node.metrics_port = free_port(), free_port()
         # Tools find only this node, as on a host with one node.
-        run = node.folder / "run"
+        run = node.directory / "run"
         run.mkdir(mode=0o700)
         node.environment["WARREN_RUN_DIR"] = str(run)
-        config = node.folder / "rabbitmq.conf"
+        config = node.directory / "rabbitmq.conf"
         config.write_text(
             f"management.tcp.port = {node.http_port}\nprometheus.tcp.port = {node.metrics_port}\n{settings}"
         )
@@ -51,12 +51,12 @@ def operated(cluster, names=("rabbit", "b", "c"), settings="", host=HOST, option
     return cluster.await_running(*members)
 
 
-def link_tools(folder):
+def link_tools(directory):
     """Gives warrenctl the names of RabbitMQ's tools. Returns a PATH that begins with them."""
-    folder.mkdir(exist_ok=True)
-    for name in set(TOOLS) - set(os.listdir(folder)):
-        (folder / name).symlink_to(BUILD / "warrenctl")
-    return f"{folder}:{os.environ['PATH']}"
+    directory.mkdir(exist_ok=True)
+    for name in set(TOOLS) - set(os.listdir(directory)):
+        (directory / name).symlink_to(BUILD / "warrenctl")
+    return f"{directory}:{os.environ['PATH']}"
 
 
 def tool(*words, exit_code=0, output=""):

@@ -14,19 +14,19 @@ BOOT_ID = "/proc/sys/kernel/random/boot_id"
 
 
 class NodeProcess:
-    """Can be started again after it has ended. Its output is appended to the file `log` in `folder`."""
+    """Can be started again after it has ended. Its output is appended to the file `log` in `directory`."""
 
     address = "127.0.0.1"  # for clients
 
-    def __init__(self, name, folder, port, environment):
-        self.name, self.folder, self.port, self.environment = name, folder, port, environment
+    def __init__(self, name, directory, port, environment):
+        self.name, self.directory, self.port, self.environment = name, directory, port, environment
         self.process = None
         self.boot_prefix = ()  # the command that shows the node the boot id of its rebooted host
 
     def spawn(self, command):
         """Starts the process without waiting for it."""
         command = [*self.boot_prefix, *command]
-        with open(self.folder / "log", "ab") as log:
+        with open(self.directory / "log", "ab") as log:
             self.process = subprocess.Popen(command, stdout=log, stderr=subprocess.STDOUT, env=self.environment)
         return self
 
@@ -61,7 +61,7 @@ class NodeProcess:
 
     def change_boot_id(self):
         """Makes later starts look like those after a reboot of the host. Needs root."""
-        file = self.folder / "boot_id"
+        file = self.directory / "boot_id"
         file.write_text(f"{uuid.uuid4()}\n")
         self.boot_prefix = ("unshare", "--mount", "sh", "-c", f'mount --bind "$0" {BOOT_ID} && exec "$@"', str(file))
         require_permission("mount over the boot id", *self.boot_prefix, "cmp", BOOT_ID, file)
@@ -70,7 +70,7 @@ class NodeProcess:
         self.process.send_signal(signal.SIGCONT)
 
     def log(self):
-        return (self.folder / "log").read_text(errors="replace")
+        return (self.directory / "log").read_text(errors="replace")
 
     def last_words(self):
         return self.log()[-800:].strip()
@@ -81,7 +81,7 @@ class NodeProcess:
         return next(int(row.split()[1]) * 1024 for row in status.splitlines() if row.startswith("VmRSS:"))
 
     def run_ctl(self, programs, words, within=60):
-        """Runs the warrenctl of that folder against this node, and returns the completed process."""
+        """Runs the warrenctl of that directory against this node, and returns the completed process."""
         command = [str(programs / "warrenctl"), "-n", self.name, *map(str, words)]
         return subprocess.run(
             command, env=self.environment, capture_output=True, text=True, timeout=within, check=False

@@ -1,4 +1,4 @@
-"""Debian's real RabbitMQ: a node in a folder of its own, with its own ports."""
+"""Debian's real RabbitMQ: a node in a directory of its own, with its own ports."""
 
 import contextlib
 import os
@@ -28,19 +28,19 @@ class RabbitMQ:
     def __init__(self, cluster, name="old", settings=""):
         require_file(self.programs[-1] / "erl", self.installer)
         self.cluster = cluster
-        self.folder = cluster.folder / name
-        self.folder.mkdir()
-        self.config, self.cookie = self.folder / "rabbitmq.conf", self.folder / ".erlang.cookie"
+        self.directory = cluster.directory / name
+        self.directory.mkdir()
+        self.config, self.cookie = self.directory / "rabbitmq.conf", self.directory / ".erlang.cookie"
         self.config.write_text(f"log.console.level = warning\n{settings}")
-        (self.folder / "plugins").write_text(f"[{','.join(self.plugins)}].\n")
+        (self.directory / "plugins").write_text(f"[{','.join(self.plugins)}].\n")
         self.environment = {
             **os.environ,
             "PATH": ":".join([*map(str, self.programs), os.environ["PATH"]]),
             "ERL_FLAGS": self.erlang_flags,
-            "HOME": str(self.folder),
-            "RABBITMQ_MNESIA_BASE": str(self.folder / "data"),
-            "RABBITMQ_LOG_BASE": str(self.folder / "logs"),
-            "RABBITMQ_ENABLED_PLUGINS_FILE": str(self.folder / "plugins"),
+            "HOME": str(self.directory),
+            "RABBITMQ_MNESIA_BASE": str(self.directory / "data"),
+            "RABBITMQ_LOG_BASE": str(self.directory / "logs"),
+            "RABBITMQ_ENABLED_PLUGINS_FILE": str(self.directory / "plugins"),
             "RABBITMQ_CONFIG_FILE": str(self.config),
         }
         self.choose_ports()
@@ -70,11 +70,11 @@ class RabbitMQ:
         return words
 
     def run(self, command):
-        with open(self.folder / "log", "ab") as log:
+        with open(self.directory / "log", "ab") as log:
             return subprocess.Popen(
                 self.command(command),
                 env=self.environment,
-                cwd=self.folder,
+                cwd=self.directory,
                 stdout=log,
                 stderr=log,
                 start_new_session=True,
@@ -87,7 +87,7 @@ class RabbitMQ:
 
     def await_serving(self):
         def ready():
-            assert self.processes[1].poll() is None, f"RabbitMQ ended: {(self.folder / 'log').read_text()[-800:]}"
+            assert self.processes[1].poll() is None, f"RabbitMQ ended: {(self.directory / 'log').read_text()[-800:]}"
             try:
                 status, overview = request(self.http_port, "overview", host=self.address)
                 # It accepts clients a moment before it lists its listeners, which a migration needs.

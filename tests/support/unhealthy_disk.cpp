@@ -14,8 +14,8 @@
 namespace {
 
 std::string path_of(const std::string& name) {
-  const char* folder = std::getenv("WARREN_UNHEALTHY_DISKS");
-  return folder == nullptr ? "" : std::string(folder) + "/" + name;
+  const char* directory = std::getenv("WARREN_UNHEALTHY_DISKS");
+  return directory == nullptr ? "" : std::string(directory) + "/" + name;
 }
 
 int delay_ms() {
@@ -52,8 +52,8 @@ extern "C" int fdatasync(int file) { return sync_when_due("fdatasync", file); }
 extern "C" int posix_fallocate64(int file, off64_t at, off64_t bytes) {
   return call_audited("posix_fallocate64", file, at, bytes);
 }
-extern "C" int unlinkat(int folder, const char* name, int flags) {
-  return call_audited("unlinkat", folder, name, flags);
+extern "C" int unlinkat(int directory, const char* name, int flags) {
+  return call_audited("unlinkat", directory, name, flags);
 }
 // The file "slow_write" delays one write of a shard.
 extern "C" ssize_t pwrite64(int file, const void* bytes, size_t count, off64_t at) {

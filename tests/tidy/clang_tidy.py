@@ -16,7 +16,7 @@ import subprocess
 import sys
 
 from tests.support.paths import BUILD, ROOT
-from tests.tidy.modules import FOLDERS
+from tests.tidy.modules import DIRECTORIES
 
 VERSIONS = ("clang-tidy-16", "clang-tidy-19", "clang-tidy-18")  # as in install.sh
 
@@ -50,7 +50,7 @@ def compilations():
         is_unity = "-unity" in file.name
         names = re.findall(r"#include ?<(.*)>", file.read_text()) if is_unity else [file]
         paths = [pathlib.Path(os.path.relpath(BUILD / name, ROOT)) for name in names]
-        if sources := [str(path) for path in paths if path.parts[0] in FOLDERS and path.suffix == ".cpp"]:
+        if sources := [str(path) for path in paths if path.parts[0] in DIRECTORIES and path.suffix == ".cpp"]:
             yield Compilation(file, clang_flags(entry["command"]), sources)
 
 

@@ -1,7 +1,7 @@
 """The order of the modules, and which of them may do I/O (ARCHITECTURE.md, modules)."""
 
-# Lowest first. A module includes only itself and modules of lower levels. It has the files of its folders, unless a longer
-# folder of this list has them.
+# Lowest first. A module includes only itself and modules of lower levels. It has the files of its directories, unless a longer
+# directory of this list has them.
 LEVELS = [
     ["base"],
     ["amqp", "persist", "cluster/raft"],
@@ -10,23 +10,23 @@ LEVELS = [
     ["broker/catalog broker/exchange"],  # one module: the catalog has the exchanges, and their routing reads it
     ["broker/access"],
     ["broker/session"],
-    ["cluster", "logins", "mirror", "registry"],
+    ["cluster", "auth", "mirror", "registry"],
     ["shovel"],
     ["manage"],
     ["shard"],
     ["server", "tools"],
 ]
 LEVEL_OF = {module: level for level, modules in enumerate(LEVELS) for module in modules}
-MODULE_OF_FOLDER = {folder: module for module in LEVEL_OF for folder in module.split()}
-IO_FOLDERS = ("persist/disk/", "persist/store/", "manage/local/", "manage/secret/", "server/", "tools/")
+MODULE_OF_DIRECTORY = {directory: module for module in LEVEL_OF for directory in module.split()}
+IO_DIRECTORIES = ("persist/disk/", "persist/store/", "manage/local/", "manage/secret/", "server/", "tools/")
 # It does once what the dynamic linker would have done at the start.
-IO_FOLDERS += ("logins/shared_library.hpp",)
-FOLDERS = [
+IO_DIRECTORIES += ("auth/shared_library.hpp",)
+DIRECTORIES = [
     "amqp",
     "base",
     "broker",
     "cluster",
-    "logins",
+    "auth",
     "manage",
     "mirror",
     "persist",
@@ -57,8 +57,8 @@ PURE_LIBRARIES["broker/access/private_address"] = "arpa/inet.h"  # only to parse
 PURE_LIBRARIES["persist/crc32c"] = "isa-l/"
 PURE_LIBRARIES |= {"registry/model": "openssl/", "broker/access/login_token": "openssl/"}
 PURE_LIBRARIES |= {"registry/nacos/payload": "protozero/", "registry/nacos/grpc_streams": "nghttp2/"}
-PURE_LIBRARIES |= {"logins/request_key": "openssl/", "logins/oauth/provider": "openssl/"}
-PURE_LIBRARIES["logins/oauth/signing_key"] = ("openssl/", "jose/")
+PURE_LIBRARIES |= {"auth/request_key": "openssl/", "auth/oauth/provider": "openssl/"}
+PURE_LIBRARIES["auth/oauth/signing_key"] = ("openssl/", "jose/")
 # Uses only the fixed locale C.UTF-8, so its results do not depend on the environment variables.
 PURE_LIBRARIES["broker/access/directory_name"] = ("iconv.h", "clocale")
 PURE_LIBRARIES["manage/registry/config_archive"] = ("zip.h", "yaml.h")
@@ -66,8 +66,8 @@ PURE_LIBRARIES["manage/registry/config_archive"] = ("zip.h", "yaml.h")
 
 def module_of(path):
     """Returns None for a file of no module, such as a test."""
-    folders = [folder for folder in MODULE_OF_FOLDER if path.startswith(folder + "/")]
-    return MODULE_OF_FOLDER[max(folders, key=len)] if folders else None
+    directories = [directory for directory in MODULE_OF_DIRECTORY if path.startswith(directory + "/")]
+    return MODULE_OF_DIRECTORY[max(directories, key=len)] if directories else None
 
 
 def may_include(module, path):
@@ -83,7 +83,7 @@ def check(source):
         if include.own:
             if not may_include(module, include.name):
                 yield source.violation("include", include.line, f"{module} may not include {include.name}")
-        elif not source.path.startswith(IO_FOLDERS) and not is_pure(source.path, include.name):
+        elif not source.path.startswith(IO_DIRECTORIES) and not is_pure(source.path, include.name):
             yield source.violation("io", include.line, f"<{include.name}> in a module without I/O")
 
 

@@ -28,7 +28,7 @@ def check_tree(sources):
 def check_citations(sources):
     """Reports pages that code cites but a clone does not have.
 
-    Generated references may name each other without their folder.
+    Generated references may name each other without their directory.
     """
     paths = {source.path for source in sources}
     for source in sources:

@@ -6,27 +6,27 @@ import re
 from tests.tidy import modules
 from tests.tidy.source import Violation
 
-# Transcripts in tests/scenarios test these folders.
+# Transcripts in tests/scenarios test these directories.
 TRANSCRIBED = ("broker/session/", "cluster/raft/")
 
 
 def check_tree(sources):
     paths = [source.path for source in sources]
-    yield from check_folders(paths)
+    yield from check_directories(paths)
     yield from check_decisions(paths)
     yield from check_tests(paths)
 
 
-def check_folders(paths):
-    folders = set()
+def check_directories(paths):
+    directories = set()
     for path in map(pathlib.PurePosixPath, paths):
-        folders.update(str(parent) for parent in path.parents if str(parent) != ".")
-    for folder in sorted(folders):
-        has_readme = folder + "/README.md" in paths
-        if needs_readme(folder) and not has_readme:
-            yield Violation(folder, "readme", 0, "has no README.md")
-        if has_readme and not needs_readme(folder) and modules.module_of(folder.removeprefix("tests/") + "/"):
-            yield Violation(folder, "readme", 0, "is described by the README.md of its module")
+        directories.update(str(parent) for parent in path.parents if str(parent) != ".")
+    for directory in sorted(directories):
+        has_readme = directory + "/README.md" in paths
+        if needs_readme(directory) and not has_readme:
+            yield Violation(directory, "readme", 0, "has no README.md")
+        if has_readme and not needs_readme(directory) and modules.module_of(directory.removeprefix("tests/") + "/"):
+            yield Violation(directory, "readme", 0, "is described by the README.md of its module")
 
 
 def check_decisions(paths):
@@ -38,14 +38,14 @@ def check_decisions(paths):
                 yield Violation(path, "decision", 0, f"has the number of {first[match[1]]}")
 
 
-def needs_readme(folder):
-    """Top-level folders have one, and folders of tests that do not mirror a module."""
-    above, _, name = folder.rpartition("/")
-    return not folder.startswith(".") if above == "" else above == "tests" and name not in modules.FOLDERS + ["pch"]
+def needs_readme(directory):
+    """Top-level directories have one, and directories of tests that do not mirror a module."""
+    above, _, name = directory.rpartition("/")
+    return not directory.startswith(".") if above == "" else above == "tests" and name not in modules.DIRECTORIES + ["pch"]
 
 
 def check_tests(paths):
-    """A component is a folder. It is tested by unit tests in tests/<its path>, or by transcripts."""
+    """A component is a directory. It is tested by unit tests in tests/<its path>, or by transcripts."""
     tested = {path.rpartition("/")[0] for path in paths if path.endswith("_test.cpp")}
     components = {path.rpartition("/")[0] for path in paths if path.endswith(".cpp") and modules.module_of(path)}
     for component in sorted(components):

@@ -66,12 +66,12 @@ def _blank(match):
     return kept if match["comment"] or len(kept) < 2 else '"' + kept[1:-1] + '"'
 
 
-def read_tree(root, folders):
-    """Yields every text file in the root folder and in these folders."""
+def read_tree(root, directories):
+    """Yields every text file in the root directory and in these directories."""
     root = pathlib.Path(root)
     found = [path for path in root.iterdir() if path.is_file()]
-    for folder in folders:
-        found += [path for path in (root / folder).rglob("*") if path.is_file()]
+    for directory in directories:
+        found += [path for path in (root / directory).rglob("*") if path.is_file()]
     for path in sorted(found):
         name = str(path.relative_to(root))
         if "__pycache__" in name or "/corpus/" in name or "node_modules" in name:

@@ -5,7 +5,7 @@ import pytest
 from tests.tidy import modules, predictability, prose, shape, tidy, words
 from tests.tidy.source import Source
 
-GOOD_FOLDER = [Source(path, "") for path in ("base/README.md", "tests/README.md")]
+GOOD_DIRECTORY = [Source(path, "") for path in ("base/README.md", "tests/README.md")]
 
 
 def rules_of(check, path, text):
@@ -30,7 +30,7 @@ class TestIncludes:
         self.check("server/main.cpp", '#include "server/client_connection.hpp"')
         self.check("tests/server/output_buffers_test.cpp", '#include "server/output_buffers.hpp"')
 
-    def test_a_folder_may_be_a_module_of_its_own(self):
+    def test_a_directory_may_be_a_module_of_its_own(self):
         self.check("broker/queue/queue.cpp", '#include "broker/catalog/catalog.hpp"', "include")
         self.check("broker/catalog/catalog.cpp", '#include "broker/queue/queue.hpp"')
         self.check("cluster/raft/raft.cpp", '#include "amqp/table.hpp"', "include")
@@ -118,15 +118,15 @@ class TestProse:
 
 class TestTree:
     def check(self, paths, *expected):
-        found = shape.check_tree([Source(path, "") for path in paths] + GOOD_FOLDER)
+        found = shape.check_tree([Source(path, "") for path in paths] + GOOD_DIRECTORY)
         assert [(violation.path, violation.rule) for violation in found] == list(expected)
 
-    def test_a_module_and_a_folder_of_tests_have_a_readme(self):
+    def test_a_module_and_a_directory_of_tests_have_a_readme(self):
         self.check(["tests/fuzz/a.txt"], ("tests/fuzz", "readme"))
         self.check(["tests/fuzz/a.txt", "tests/fuzz/README.md"])
         self.check(["etc/a.txt"], ("etc", "readme"))
 
-    def test_folders_within_a_module_have_none(self):
+    def test_directories_within_a_module_have_none(self):
         self.check(["base/regex/a.hpp", "tests/base/a.txt", "tests/fuzz/README.md", "tests/fuzz/corpus/a.txt"])
         self.check(["base/regex/README.md"], ("base/regex", "readme"))
 
@@ -152,12 +152,12 @@ class TestCitations:
             ("amqp.md", ["citation"]),
             ("docs/gone.md", ["citation"]),
         ):
-            tree = [Source("base/a.hpp", f"// Frames ({page} 1.2).\n"), Source("docs/style.md", "")] + GOOD_FOLDER
+            tree = [Source("base/a.hpp", f"// Frames ({page} 1.2).\n"), Source("docs/style.md", "")] + GOOD_DIRECTORY
             assert [violation.rule for violation in prose.check_citations(tree)] == expected
 
 
 class TestExceptions:
-    TREE = [Source("base/a.cpp", "#include <mutex>\n"), Source("tests/base/a_test.cpp", "")] + GOOD_FOLDER
+    TREE = [Source("base/a.cpp", "#include <mutex>\n"), Source("tests/base/a_test.cpp", "")] + GOOD_DIRECTORY
 
     def check(self, text):
         return [(violation.path, violation.rule) for violation in tidy.check(self.TREE, tidy.read_exceptions(text))]

@@ -8,7 +8,7 @@ from tests.tidy import modules, predictability, prose, shape, words
 from tests.tidy.source import Violation, read_tree
 
 HERE = pathlib.Path(__file__).resolve().parent
-FOLDERS = modules.FOLDERS + ["docs", "etc", "examples", "tests"]
+DIRECTORIES = modules.DIRECTORIES + ["docs", "etc", "examples", "tests"]
 
 
 def violations(sources):
@@ -52,7 +52,7 @@ def check(sources, exceptions):
 def main():
     root = HERE.parents[1]
     exceptions = read_exceptions((HERE / "exceptions.txt").read_text())
-    found = list(check(read_tree(root, FOLDERS), exceptions))
+    found = list(check(read_tree(root, DIRECTORIES), exceptions))
     for violation in found:
         print(violation)
     return 1 if found else 0

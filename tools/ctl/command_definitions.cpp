@@ -127,15 +127,15 @@ int CommandRun::export_configs() {
   return manage::kOk;
 }
 
-// The node resolves the path. On this host it may still see other folders than the tool, as a service or container.
+// The node resolves the path. On this host it may still see other directories than the tool, as a service or container.
 int CommandRun::backup() {
-  const std::string folder(text_of(invocation_.arguments, "directory"));
+  const std::string directory(text_of(invocation_.arguments, "directory"));
   const bool is_on_this_host = client_.pid().has_value();
-  const auto sees_backup = [&] { return environment_.read_file(folder + "/manifest", kDefinitionsBytesMax).ok(); };
+  const auto sees_backup = [&] { return environment_.read_file(directory + "/manifest", kDefinitionsBytesMax).ok(); };
   if (is_on_this_host && sees_backup())
     return print_error(manage::AdminError{
-        fmt::format("no backup was written: {} is not empty", folder), manage::kUnavailable, "backup_failed", {}});
-  show_waiting(fmt::format("Copying definitions and messages to {}", folder));
+        fmt::format("no backup was written: {} is not empty", directory), manage::kUnavailable, "backup_failed", {}});
+  show_waiting(fmt::format("Copying definitions and messages to {}", directory));
   auto answer = client_.send_request({"backup", invocation_.arguments}, timeout_ms());
   if (!answer) return print_error(answer.error());
   if (!*answer) return print_error(answer->error());
@@ -144,7 +144,7 @@ int CommandRun::backup() {
         fmt::format(
             "there is no backup in {0}: the node wrote it to its own private {0}, which this command cannot see and "
             "which may be deleted when the node's service or container stops. Use a directory that both can access",
-            folder),
+            directory),
         manage::kUnavailable,
         "backup_failed",
         {}});

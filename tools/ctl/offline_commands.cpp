@@ -58,13 +58,13 @@ TextOrError addresses(const Invocation& invocation) {
 }
 
 TextOrError restore(const Invocation& invocation) {
-  const std::string folder(text_of(invocation.arguments, "directory"));
+  const std::string directory(text_of(invocation.arguments, "directory"));
   const std::string data_dir(text_of(invocation.arguments, "data_directory"));
   const bool only_checks = data_dir.empty() || invocation.common.is_dry_run;
-  const auto backup = only_checks ? persist::check_backup(folder) : persist::restore_backup(folder, data_dir);
+  const auto backup = only_checks ? persist::check_backup(directory) : persist::restore_backup(directory, data_dir);
   if (!backup) return bad_argument(backup.error().message);
   if (only_checks)
-    return fmt::format("The backup in {} is intact. Nothing was restored.\n{}", folder, backup->contents);
+    return fmt::format("The backup in {} is intact. Nothing was restored.\n{}", directory, backup->contents);
   if (backup->kind == persist::BackupKind::node)
     return fmt::format("The single-node backup was restored to {}. Start the node under its original name.", data_dir);
   return fmt::format(

@@ -162,7 +162,7 @@ class PluginCommand {
   Names enabled_;  // by the file
 };
 
-bool has_folder(const char* path) { return ::access(path, F_OK) == 0; }
+bool has_directory(const char* path) { return ::access(path, F_OK) == 0; }
 
 const std::initializer_list<Option> kWhen = {{.name = "online", .meaning = "ignored; accepted for compatibility"},
                                              {.name = "offline", .meaning = "ignored; accepted for compatibility"},
@@ -206,8 +206,8 @@ std::span<const Operation> plugin_commands() { return kPluginCommands; }
 
 std::string plugins_file(manage::GetEnv environment) {
   if (const char* named = environment("RABBITMQ_ENABLED_PLUGINS_FILE"); named != nullptr && *named != 0) return named;
-  for (const char* folder : {"/etc/rabbitmq", "/etc/warren"})
-    if (has_folder(folder)) return std::string(folder) + "/enabled_plugins";
+  for (const char* directory : {"/etc/rabbitmq", "/etc/warren"})
+    if (has_directory(directory)) return std::string(directory) + "/enabled_plugins";
   const char* home = environment("HOME");
   return std::string(home == nullptr ? "." : home) + "/.warren_plugins";
 }

@@ -18,7 +18,7 @@ inline constexpr std::string_view kPluginTool = "rabbitmq-plugins";
 std::span<const manage::Operation> plugin_commands();
 
 // The file with the enabled plugins: RABBITMQ_ENABLED_PLUGINS_FILE, else enabled_plugins in /etc/rabbitmq or
-// /etc/warren if that folder exists, else .warren_plugins in the home directory.
+// /etc/warren if that directory exists, else .warren_plugins in the home directory.
 std::string plugins_file(manage::GetEnv environment);
 
 // Runs one of plugin_commands(). Returns the exit code.

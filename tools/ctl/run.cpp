@@ -112,8 +112,8 @@ int run(const std::vector<std::string>& words, const ToolEnvironment& environmen
     return invocation.error().code;
   }
   // The node has another working directory.
-  if (const std::string_view folder = text_of(invocation->arguments, "directory"); !folder.empty())
-    invocation->arguments["directory"] = std::filesystem::absolute(folder).string();
+  if (const std::string_view directory = text_of(invocation->arguments, "directory"); !directory.empty())
+    invocation->arguments["directory"] = std::filesystem::absolute(directory).string();
   return invocation->common.file.empty() ? run_command(*invocation, environment)
                                          : run_to_file(*invocation, environment);
 }

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "persist/disk/read_only_folder.hpp"
+#include "persist/disk/read_only_directory.hpp"
 #include "persist/store/file_store.hpp"
 
 namespace warren::logdump {
@@ -30,8 +30,8 @@ bool dump_value(persist::Store& store, StoreTable table, std::string_view key, s
 }  // namespace
 
 bool dump_store(const std::string& path, std::size_t quote_max, const Print& print) {
-  persist::ReadOnlyFolder folder(path);
-  const auto store = persist::FileStore::open(folder, path, {.read_only = true});
+  persist::ReadOnlyDirectory directory(path);
+  const auto store = persist::FileStore::open(directory, path, {.read_only = true});
   if (!store) {
     print(store.error().message);
     return false;

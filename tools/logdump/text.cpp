@@ -63,9 +63,10 @@ std::string record_text(const broker::WalRecord& record, std::size_t quote_max) 
   switch (record.tag) {
     case RecordTag::removed: return fmt::format("{} removed {} to {}", queue, record.first, record.last);
     case RecordTag::chunk_dropped:
-      return fmt::format("{} dropped its chunk {} to {} of level {}", queue, record.first, record.last, record.level);
+      return fmt::format("{} dropped its chunk {} to {} of level {}", queue, record.first, record.last,
+                         record.priority);
     case RecordTag::delivered:
-      return fmt::format("{} delivered up to {} of level {}", queue, record.last, record.level);
+      return fmt::format("{} delivered up to {} of level {}", queue, record.last, record.priority);
     case RecordTag::offsets: {
       broker::OffsetMap offsets;
       if (!offsets.merge(record.value)) return queue + ": undecodable offsets";

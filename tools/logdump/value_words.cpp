@@ -191,15 +191,15 @@ bool print_queue(std::string_view key, std::string_view value, const Print& prin
   const auto meta = shard::decode_queue_meta(key, value);
   if (!meta) return false;
   std::string words = fmt::format("queues: queue {}, next position {}", meta->queue.value, meta->next_position);
-  for (std::size_t level = 0; level < meta->delivered.size(); ++level)
-    if (meta->delivered[level] != 0)
-      words += fmt::format(", delivered up to {} of level {}", meta->delivered[level], level);
+  for (std::size_t priority = 0; priority < meta->delivered.size(); ++priority)
+    if (meta->delivered[priority] != 0)
+      words += fmt::format(", delivered up to {} of level {}", meta->delivered[priority], priority);
   print(words);
   return true;
 }
 
 std::string chunk_text(const broker::ChunkKey& key) {
-  return fmt::format("queue {} level {} position {}", key.queue.value, key.level, key.first);
+  return fmt::format("queue {} level {} position {}", key.queue.value, key.priority, key.first);
 }
 
 bool print_chunk(std::string_view key, std::string_view value, const Print& print) {

@@ -42,9 +42,13 @@ Headers read_headers(persist::File& file) {
 // Prints one segment, batch by batch.
 class SegmentDump {
  public:
-  SegmentDump(persist::Folder& folder, persist::File& file, const WalSegment& segment, std::size_t quote_max,
+  SegmentDump(persist::Directory& directory, persist::File& file, const WalSegment& segment, std::size_t quote_max,
               const Print& print)
-      : file_(file), segment_(segment), quote_max_(quote_max), print_(print), opened_(view_.select(folder, segment)) {}
+      : file_(file),
+        segment_(segment),
+        quote_max_(quote_max),
+        print_(print),
+        opened_(view_.select(directory, segment)) {}
 
   bool run() {
     if (!opened_) {
@@ -123,8 +127,8 @@ struct SegmentEntry {
 
 }  // namespace
 
-bool dump_wal_file(persist::Folder& folder, std::string_view name, std::size_t quote_max, const Print& print) {
-  auto file = folder.open(name);
+bool dump_wal_file(persist::Directory& directory, std::string_view name, std::size_t quote_max, const Print& print) {
+  auto file = directory.open(name);
   if (!file) {
     print(file.error().message);
     return false;
@@ -144,11 +148,11 @@ bool dump_wal_file(persist::Folder& folder, std::string_view name, std::size_t q
                     header.shard, header.number, header.first_lsn, header.durable_lsn,
                     headers.both ? "" : ", one copy of its header is CORRUPT"));
   const WalSegment segment{header, {std::string(name), (*file)->size(), header.number, header.first_lsn}};
-  return SegmentDump(folder, **file, segment, quote_max, print).run() && headers.both;
+  return SegmentDump(directory, **file, segment, quote_max, print).run() && headers.both;
 }
 
-bool dump_wal_folder(persist::Folder& folder, std::size_t quote_max, const Print& print) {
-  const auto names = folder.list();
+bool dump_wal_directory(persist::Directory& directory, std::size_t quote_max, const Print& print) {
+  const auto names = directory.list();
   if (!names) {
     print(names.error().message);
     return false;
@@ -160,13 +164,13 @@ bool dump_wal_folder(persist::Folder& folder, std::size_t quote_max, const Print
       print(fmt::format("{}: not a WAL segment", name));
       continue;
     }
-    auto file = folder.open(name);
+    auto file = directory.open(name);
     const Headers headers = file ? read_headers(**file) : Headers{};
     files.push_back({slot->shard, headers.header ? headers.header->number : 0, name});
   }
   std::ranges::sort(files, {}, [](const SegmentEntry& one) { return std::tie(one.shard, one.number, one.name); });
   bool is_intact = true;
-  for (const SegmentEntry& one : files) is_intact &= dump_wal_file(folder, one.name, quote_max, print);
+  for (const SegmentEntry& one : files) is_intact &= dump_wal_file(directory, one.name, quote_max, print);
   return is_intact;
 }
 

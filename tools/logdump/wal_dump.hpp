@@ -11,9 +11,9 @@ namespace warren::logdump {
 
 // Prints one segment file. Reports corrupt parts and continues after them. Uses memory for the largest batch. False:
 // something is corrupt or unreadable.
-bool dump_wal_file(persist::Folder& folder, std::string_view name, std::size_t quote_max, const Print& print);
+bool dump_wal_file(persist::Directory& directory, std::string_view name, std::size_t quote_max, const Print& print);
 
 // Prints all segments in a directory, each shard's in order. False as above.
-bool dump_wal_folder(persist::Folder& folder, std::size_t quote_max, const Print& print);
+bool dump_wal_directory(persist::Directory& directory, std::size_t quote_max, const Print& print);
 
 }  // namespace warren::logdump

@@ -35,9 +35,9 @@ std::shared_ptr<const MessageFilter> with_arrivals(MessageFilter filter, const Q
 
 bool is_ready_at(const Queue& queue, ScanCursor cursor) {
   FirstReady first;
-  queue.visit_ready(cursor.level, cursor.position - 1, first);
+  queue.visit_ready(cursor.priority, cursor.position - 1, first);
   return first.in_memory == cursor.position ||
-         (first.paged == cursor.position && queue.messages().chunks()->find_holding(cursor.level, cursor.position));
+         (first.paged == cursor.position && queue.messages().chunks()->find_holding(cursor.priority, cursor.position));
 }
 
 MessageScan::MessageScan(std::uint64_t id, const Queue& queue, MessageFilter filter, ScanCursor after)
@@ -45,8 +45,8 @@ MessageScan::MessageScan(std::uint64_t id, const Queue& queue, MessageFilter fil
       filter_(with_arrivals(std::move(filter), queue)),
       visited_(after),
       end_(queue.messages().meta().next_position) {
-  const auto highest = static_cast<Level>(queue.messages().levels() - 1);
-  if (after.level > highest) visited_ = {highest, 0};
+  const auto highest = static_cast<Priority>(queue.messages().levels() - 1);
+  if (after.priority > highest) visited_ = {highest, 0};
   visited_.position = std::min(visited_.position, end_);
 }
 
@@ -57,15 +57,15 @@ bool MessageScan::can_visit() const {
 void MessageScan::step(const Queue& queue, WorkBudget& work, std::vector<ChunkRequest>& loads) {
   work_ = &work;
   while (can_visit() && !work.spent()) {
-    if (!queue.visit_ready(visited_.level, visited_.position, *this) && visited_.position < end_) continue;
-    has_visited_all_ = visited_.level == 0;
-    if (!has_visited_all_) visited_ = {static_cast<Level>(visited_.level - 1), 0};
+    if (!queue.visit_ready(visited_.priority, visited_.position, *this) && visited_.position < end_) continue;
+    has_visited_all_ = visited_.priority == 0;
+    if (!has_visited_all_) visited_ = {static_cast<Priority>(visited_.priority - 1), 0};
   }
   work_ = nullptr;
   for (Part& part : parts_)
     if (part.is_loading && !std::exchange(part.is_requested, true))
       loads.push_back({.queue = queue.messages().ref(),
-                       .level = part.level,
+                       .priority = part.priority,
                        .first = part.chunk,
                        .purpose = ForScan{id_},
                        .filter = filter_});
@@ -91,7 +91,7 @@ bool MessageScan::on_paged(Position chunk, PositionRange range) {
   if (range.first < end_) {
     const bool continues = !parts_.empty() && parts_.back().chunk == chunk && !parts_.back().is_requested;
     if (!continues && !can_visit()) return false;
-    if (!continues) parts_.push_back({.level = visited_.level, .chunk = chunk, .is_loading = true});
+    if (!continues) parts_.push_back({.priority = visited_.priority, .chunk = chunk, .is_loading = true});
     parts_.back().wanted.append(range.first, std::min(range.last, end_ - 1));
   }
   visited_.position = range.last;
@@ -108,14 +108,14 @@ void MessageScan::on_chunk_loaded(const Queue& queue, const ChunkRequest& load,
   const ChunkIndex* chunks = queue.messages().chunks();
   if (chunks == nullptr) return;
   for (const PositionRange& range : part->wanted.ranges())
-    scanned_ += chunks->live_count(load.level, load.first, range.first, range.last);
+    scanned_ += chunks->live_count(load.priority, load.first, range.first, range.last);
   if (matches.empty()) return;
   const std::vector<Position> delivered = queue.messages().meta().delivered;
   for (const StoredMessage& one : matches) {
-    if (!part->wanted.contains(one.position) || !chunks->find_holding(load.level, one.position)) continue;
-    const bool was_delivered = load.level < delivered.size() && one.position <= delivered[load.level];
+    if (!part->wanted.contains(one.position) || !chunks->find_holding(load.priority, one.position)) continue;
+    const bool was_delivered = load.priority < delivered.size() && one.position <= delivered[load.priority];
     part->found.push_back(
-        {one.message, {load.level, one.position}, one.redelivered || was_delivered, kNever, one.deadline});
+        {one.message, {load.priority, one.position}, one.redelivered || was_delivered, kNever, one.deadline});
     found_bytes_ += one.message->footprint_bytes();
   }
 }

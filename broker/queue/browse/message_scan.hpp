@@ -17,7 +17,7 @@ namespace warren::broker {
 
 // A place in the order of delivery: higher levels first, then ascending positions.
 struct ScanCursor {
-  Level level = 255;
+  Priority priority = 255;
   Position position = 0;
 };
 
@@ -60,7 +60,7 @@ class MessageScan final : private ReadyVisitor {
  private:
   // The results from one chunk, or from consecutive messages in memory.
   struct Part {
-    Level level = 0;
+    Priority priority = 0;
     Position chunk = 0;  // the chunk's first position; 0: messages in memory
     bool is_loading = false;
     bool is_requested = false;

@@ -79,8 +79,8 @@ void Redeliveries::end_requeue(RequeueCause cause, bool, const Now& now) {
       tail_order_.push_back({position, messages_.next_position()});
       tail_.add(std::move(message));
     } else {
-      const Level level = messages_.level_of(message);
-      messages_.ready().requeue(level, {std::move(message.queued), message.body_bytes});
+      const Priority priority = messages_.priority_of(message);
+      messages_.ready().requeue(priority, {std::move(message.queued), message.body_bytes});
     }
   }
   if (are_many) added_ = {};  // frees the capacity
@@ -108,9 +108,9 @@ std::optional<Redeliveries::Spent> Redeliveries::take_spent() {
 // Requeued messages are delivered by position, so only an ascending run can be released together. Then its chunks are
 // read once.
 void Redeliveries::release_tail() {
-  const PriorityLevel& level = messages_.ready().level(0);
-  while (!tail_order_.empty() && level.requeued() == nullptr && (level.empty() || level.available())) {
-    const Position head = level.empty() ? messages_.next_position() : Position{level.head().position};
+  const PriorityLevel& priority = messages_.ready().priority(0);
+  while (!tail_order_.empty() && priority.requeued() == nullptr && (priority.empty() || priority.available())) {
+    const Position head = priority.empty() ? messages_.next_position() : Position{priority.head().position};
     Position last = 0;
     for (std::size_t left = kReleasedAtOnceMax; left > 0 && !tail_order_.empty() && tail_order_.front().position > last;
          --left) {
@@ -161,8 +161,8 @@ void Redeliveries::check_invariants() const {
 // count.
 class Redeliveries::MergingVisitor final : public ReadyVisitor {
  public:
-  MergingVisitor(const Redeliveries& redeliveries, Level level, Position after, ReadyVisitor& visitor)
-      : redeliveries_(redeliveries), level_(level), visitor_(visitor), next_(redeliveries.next_counted(after)) {}
+  MergingVisitor(const Redeliveries& redeliveries, Priority priority, Position after, ReadyVisitor& visitor)
+      : redeliveries_(redeliveries), priority_(priority), visitor_(visitor), next_(redeliveries.next_counted(after)) {}
 
   bool on_message(const QueuedMessage& queued) override {
     return visit_below(queued.position) && visitor_.on_message(queued);
@@ -172,11 +172,11 @@ class Redeliveries::MergingVisitor final : public ReadyVisitor {
   }
 
   bool visit_below(Position end) {
-    const LevelChunks chunks{redeliveries_.messages_.chunks(), level_};
+    const LevelChunks chunks{redeliveries_.messages_.chunks(), priority_};
     for (; next_ != 0 && next_ < end; next_ = redeliveries_.next_counted(next_)) {
       const UnackedMessage* held = redeliveries_.messages_.unacked().find(next_);
       if (held == nullptr || !(redeliveries_.tail_.has(*held) || redeliveries_.delayed_.has(*held))) continue;
-      if (redeliveries_.messages_.level_of(*held) != level_) continue;
+      if (redeliveries_.messages_.priority_of(*held) != priority_) continue;
       if (!(held->queued.message ? visitor_.on_message(held->queued)
                                  : visitor_.on_paged(chunks.holding(next_), {next_, next_})))
         return false;
@@ -186,14 +186,14 @@ class Redeliveries::MergingVisitor final : public ReadyVisitor {
 
  private:
   const Redeliveries& redeliveries_;
-  const Level level_;
+  const Priority priority_;
   ReadyVisitor& visitor_;
   Position next_;  // 0: none is left
 };
 
-std::optional<bool> Redeliveries::visit_ready(Level level, Position after, ReadyVisitor& visitor) const {
-  MergingVisitor merging(*this, level, after, visitor);
-  return messages_.ready().level(level).visit_behind(after, {messages_.chunks(), level}, merging) &&
+std::optional<bool> Redeliveries::visit_ready(Priority priority, Position after, ReadyVisitor& visitor) const {
+  MergingVisitor merging(*this, priority, after, visitor);
+  return messages_.ready().priority(priority).visit_behind(after, {messages_.chunks(), priority}, merging) &&
          merging.visit_below(messages_.next_position());
 }
 

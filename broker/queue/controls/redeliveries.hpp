@@ -63,7 +63,7 @@ class Redeliveries final : public DeliveryRule {
   // The first message may have exceeded the delivery limit, or have been rejected.
   bool needs_head() const override { return (delivery_limit_ >= 0 || keeps_letters_) && next_counted(0) != 0; }
 
-  std::optional<bool> visit_ready(Level level, Position after, ReadyVisitor& visitor) const override;
+  std::optional<bool> visit_ready(Priority priority, Position after, ReadyVisitor& visitor) const override;
   void release(std::span<const Removal> removals) override;
   void describe(QueueDescription& description) const override { description.awaits_retry = blocked_until_ != kNever; }
   std::size_t footprint_bytes() const override { return sizeof(Redeliveries); }

@@ -25,22 +25,23 @@ const QueuedMessage* DeadBodies::find(Position position) const {
 
 std::optional<DeadBodies::ChunkStart> DeadBodies::find_chunk(Position position) const {
   for (std::size_t number = 0; number < levels_; ++number) {
-    const auto level = static_cast<Level>(number);
-    if (const std::optional<Position> first = chunks_->find_holding(level, position)) return ChunkStart{level, *first};
+    const auto priority = static_cast<Priority>(number);
+    if (const std::optional<Position> first = chunks_->find_holding(priority, position))
+      return ChunkStart{priority, *first};
   }
   return std::nullopt;
 }
 
-std::optional<Position> DeadBodies::first_in_memory(Level level, Position first, Position last) const {
+std::optional<Position> DeadBodies::first_in_memory(Priority priority, Position first, Position last) const {
   for (auto at = in_memory_.lower_bound(first); at != in_memory_.end() && at->first <= last; ++at)
-    if (at->second.level == level) return at->first;
+    if (at->second.priority == priority) return at->first;
   return std::nullopt;
 }
 
-void DeadBodies::add(Level level, QueuedMessage queued) {
+void DeadBodies::add(Priority priority, QueuedMessage queued) {
   bytes_ += queued.message->footprint_bytes();
   const Position position = queued.position;
-  in_memory_.emplace_hint(in_memory_.end(), position, Body{std::move(queued), level});
+  in_memory_.emplace_hint(in_memory_.end(), position, Body{std::move(queued), priority});
 }
 
 DeadBodies::InMemory::iterator DeadBodies::erase(InMemory::iterator at) {
@@ -48,12 +49,12 @@ DeadBodies::InMemory::iterator DeadBodies::erase(InMemory::iterator at) {
   return in_memory_.erase(at);
 }
 
-std::optional<Level> DeadBodies::erase(Position position) {
+std::optional<Priority> DeadBodies::erase(Position position) {
   upcoming_.erase(position);
   if (const auto found = in_memory_.find(position); found != in_memory_.end()) {
-    const Level level = found->second.level;
+    const Priority priority = found->second.priority;
     erase(found);
-    return level;
+    return priority;
   }
   const std::optional<ChunkStart> chunk = find_chunk(position);
   return chunk ? std::optional(chunk->first) : std::nullopt;
@@ -84,11 +85,11 @@ DeadBodies::Surplus DeadBodies::page_out(std::size_t bytes_max, Position needed,
     const auto& [position, body] = *--at;
     if (position >= needed && position < kept_end) continue;
     const std::size_t bytes = body.queued.message->footprint_bytes();
-    const std::optional<Position> chunk = chunks_->find_holding(body.level, position);
+    const std::optional<Position> chunk = chunks_->find_holding(body.priority, position);
     if (!chunk) {
       surplus.unwritten = PositionRange{position, surplus.unwritten ? surplus.unwritten->last : position};
       unwritten_bytes += bytes;
-    } else if (chunks_->is_stored(body.level, *chunk)) {
+    } else if (chunks_->is_stored(body.priority, *chunk)) {
       surplus.freed_bytes += bytes;
       at = erase(at);
     }
@@ -96,10 +97,10 @@ DeadBodies::Surplus DeadBodies::page_out(std::size_t bytes_max, Position needed,
   return surplus;
 }
 
-void DeadBodies::on_chunk_written(Level level, Position chunk) {
-  const Position last = chunks_->last_of(level, chunk);
+void DeadBodies::on_chunk_written(Priority priority, Position chunk) {
+  const Position last = chunks_->last_of(priority, chunk);
   for (auto at = in_memory_.lower_bound(chunk); at != in_memory_.end() && at->first <= last;)
-    at = chunks_->find_holding(level, at->first) == chunk ? erase(at) : std::next(at);
+    at = chunks_->find_holding(priority, at->first) == chunk ? erase(at) : std::next(at);
 }
 
 // ---- reading ----
@@ -121,25 +122,25 @@ void DeadBodies::request(const DeadList& list, std::size_t count, std::size_t me
       if (++lookups > kLookupsMax) return;
       const std::optional<ChunkStart> chunk = in_memory_.contains(position) ? std::nullopt : find_chunk(position);
       if (!chunk) continue;
-      const auto [level, first] = *chunk;
+      const auto [priority, first] = *chunk;
       if (counted.insert(*chunk).second) {
         if (counted.size() > 1 && bytes >= bytes_ahead) return;
-        bytes += std::max<std::size_t>(kChunkBytesMin, chunks_->meta({queue.id, level, first}).body_bytes);
+        bytes += std::max<std::size_t>(kChunkBytesMin, chunks_->meta({queue.id, priority, first}).body_bytes);
       }
       const auto [wanted, is_new] = requested_.try_emplace(*chunk);
-      if (is_new) loads.push_back({queue, level, first});
+      if (is_new) loads.push_back({queue, priority, first});
       // With one level, the chunk has all positions of the run that it spans.
-      const Position end = levels_ == 1 ? std::min(last, chunks_->last_of(level, first)) : position;
+      const Position end = levels_ == 1 ? std::min(last, chunks_->last_of(priority, first)) : position;
       if (is_new || wanted->second.size() < kLookupsMax) wanted->second.push_back({position, end});
       position = end;
     }
   }
 }
 
-std::vector<Position> DeadBodies::on_chunk_loaded(Level level, Position chunk,
+std::vector<Position> DeadBodies::on_chunk_loaded(Priority priority, Position chunk,
                                                   const std::vector<StoredMessage>& messages) {
   std::vector<Position> lost;
-  const auto wanted = requested_.extract({level, chunk});
+  const auto wanted = requested_.extract({priority, chunk});
   if (wanted.empty()) return lost;
   if (!messages.empty())
     for (const Position position : upcoming_.on_chunk_read(chunk, messages.back().position))
@@ -147,12 +148,12 @@ std::vector<Position> DeadBodies::on_chunk_loaded(Level level, Position chunk,
   const PositionSet positions = PositionSet::from_ranges(std::move(wanted.mapped()));
   for (const PositionRange& range : positions.ranges())
     for (Position position = range.first; position <= range.last; ++position) {
-      if (in_memory_.contains(position) || chunks_->find_holding(level, position) != chunk) continue;
+      if (in_memory_.contains(position) || chunks_->find_holding(priority, position) != chunk) continue;
       const auto found = std::ranges::lower_bound(messages, position, {}, &StoredMessage::position);
       if (found == messages.end() || found->position != position)
         lost.push_back(position);
       else if (found->message)  // another read of the chunk may have left it out; see ChunkRequest::due_until
-        add(level, {found->message, position, found->redelivered});
+        add(priority, {found->message, position, found->redelivered});
     }
   return lost;
 }

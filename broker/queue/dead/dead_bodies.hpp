@@ -19,7 +19,7 @@ namespace warren::broker {
 // *gone*: lost to damage, purged, or left behind by a deleted queue.
 class DeadBodies {
  public:
-  using ChunkStart = std::pair<Level, Position>;
+  using ChunkStart = std::pair<Priority, Position>;
 
   // Without chunks, nothing is paged out.
   DeadBodies() = default;
@@ -39,11 +39,11 @@ class DeadBodies {
   }
   // Returns the first position of the level in memory at first..last. A chunk of ready messages must end before it,
   // because chunks must not overlap.
-  std::optional<Position> first_in_memory(Level level, Position first, Position last) const;
+  std::optional<Position> first_in_memory(Priority priority, Position first, Position last) const;
 
-  void add(Level level, QueuedMessage queued);
+  void add(Priority priority, QueuedMessage queued);
   // Drops the message from memory, if it is there. Returns its priority level, or nothing if it was gone.
-  std::optional<Level> erase(Position position);
+  std::optional<Priority> erase(Position position);
   // Drops the message with the highest position from memory. Requires: count() != 0.
   void erase_newest();
   // Forgets the chunks, so that the paged-out messages are gone.
@@ -58,7 +58,7 @@ class DeadBodies {
   // Chooses about `bytes_max` of the newest messages, and drops those that are stored already. Spares `kept_bytes` of
   // messages from position `needed` on.
   Surplus page_out(std::size_t bytes_max, Position needed, std::size_t kept_bytes);
-  void on_chunk_written(Level level, Position chunk);
+  void on_chunk_written(Priority priority, Position chunk);
 
   // ---- reading ----
 
@@ -68,12 +68,12 @@ class DeadBodies {
                QueueRef queue, std::vector<ChunkRequest>& loads);
   // Takes the requested and the upcoming messages from a chunk. Returns the positions that the chunk lacks, because it
   // is corrupt; the caller removes them from the chunk index. Requires: `messages` is sorted by position.
-  std::vector<Position> on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages);
+  std::vector<Position> on_chunk_loaded(Priority priority, Position chunk, const std::vector<StoredMessage>& messages);
 
  private:
   struct Body {
     QueuedMessage queued;
-    Level level = 0;
+    Priority priority = 0;
   };
   using InMemory = std::map<Position, Body>;
 

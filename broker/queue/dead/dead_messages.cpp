@@ -30,7 +30,7 @@ std::size_t DeadMessages::routed_record_bytes() const {
 
 // ---- for the queue ----
 
-void DeadMessages::add(const DeadMessage& dead, Level level, QueuedMessage queued, std::size_t body_bytes) {
+void DeadMessages::add(const DeadMessage& dead, Priority priority, QueuedMessage queued, std::size_t body_bytes) {
   ++size_;
   body_bytes_ += body_bytes;
   ++added_;
@@ -38,7 +38,7 @@ void DeadMessages::add(const DeadMessage& dead, Level level, QueuedMessage queue
   waiting_.push_back(dead);
   if (!queued.message) return;
   recurring_bytes_ += recurring_bytes_of(*queued.message);
-  bodies_.add(level, std::move(queued));
+  bodies_.add(priority, std::move(queued));
 }
 
 void DeadMessages::end_batch(QueueRef queue, QueueEffects& effects) {
@@ -56,9 +56,9 @@ DeadMessages::Finished DeadMessages::forget(Position position, Outcome outcome) 
       is_size_known ? std::min<std::uint64_t>(body_bytes_, queued->message->body_bytes()) : body_bytes_ / size_;
   --size_;
   const bool may_be_persistent = queued == nullptr || queued->message->traits().persistent;
-  const std::optional<Level> level = bodies_.erase(position);
-  if (!level && purged_ != 0) --purged_;
-  return {position, outcome, may_be_persistent, level};
+  const std::optional<Priority> priority = bodies_.erase(position);
+  if (!priority && purged_ != 0) --purged_;
+  return {position, outcome, may_be_persistent, priority};
 }
 
 void DeadMessages::purge(Position position) {

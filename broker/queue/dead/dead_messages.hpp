@@ -64,7 +64,7 @@ class DeadMessages {
   // ---- for the queue ----
 
   // Adds a waiting message. If `queued.message` is null, the message is in a stored chunk.
-  void add(const DeadMessage& dead, Level level, QueuedMessage queued, std::size_t body_bytes);
+  void add(const DeadMessage& dead, Priority priority, QueuedMessage queued, std::size_t body_bytes);
   // Makes this batch's dead messages available to the service: immediately, or once the mirrors have acknowledged
   // the batch. Must be called at the end of each batch.
   void end_batch(QueueRef queue, QueueEffects& effects);
@@ -74,7 +74,7 @@ class DeadMessages {
     Position position = 0;
     Outcome outcome = Outcome::other;
     bool may_be_persistent = true;
-    std::optional<Level> level = {};  // none: the message is gone
+    std::optional<Priority> priority = {};  // none: the message is gone
   };
   // Calls remove(const Finished&) for each finished message, and forgets it.
   template <class Remove>

@@ -229,7 +229,7 @@ std::size_t DelayedMessages::page_out(std::size_t bytes_max, std::size_t chunk_b
   return bytes;
 }
 
-void DelayedMessages::on_chunk_written(Level, Position chunk) {
+void DelayedMessages::on_chunk_written(Priority, Position chunk) {
   storage_->chunks().mark_stored(0, chunk);
   const Position last = chunks()->last_of(0, chunk);
   for (auto next = unstored_.lower_bound(chunk); next != unstored_.end() && next->first <= last;) {
@@ -291,7 +291,7 @@ void DelayedMessages::load(QueueContents contents) {
   body_bytes_ = 0;
   for (QueuedMessage& queued : contents.messages)
     body_bytes_ += insert(unstored_, std::move(queued)).message->body_bytes();
-  chunks()->for_each([&](Level, Position first, const ChunkIndex::Chunk& chunk) {
+  chunks()->for_each([&](Priority, Position first, const ChunkIndex::Chunk& chunk) {
     if (!chunk.stored) return;
     size_ += chunk.live;
     body_bytes_ += chunk.body_bytes * chunk.live / std::max(chunk.messages, 1u);
@@ -308,7 +308,7 @@ QueueContents DelayedMessages::take_contents() {
 
 PositionSet DelayedMessages::positions() const {
   std::vector<PositionRange> ranges;
-  const auto is_any = [](Level, Position) { return true; };
+  const auto is_any = [](Priority, Position) { return true; };
   append_live_positions(*chunks(), is_any, ranges);
   for (const auto& [position, queued] : unstored_) append_position(position, ranges);
   return PositionSet::from_ranges(std::move(ranges));
@@ -320,7 +320,7 @@ void DelayedMessages::for_each_in_memory(const Visit& visit) const {
 }
 
 bool DelayedMessages::visit_behind(Position after, ReadyVisitor& visitor) const {
-  const auto is_stored = [](Level, Position, const ChunkIndex::Chunk& chunk) { return chunk.stored; };
+  const auto is_stored = [](Priority, Position, const ChunkIndex::Chunk& chunk) { return chunk.stored; };
   for (auto next = unstored_.upper_bound(after);;) {
     const auto chunk = chunks()->find_from({0, chunks()->find_spanning(0, after + 1).value_or(after + 1)}, is_stored);
     for (; next != unstored_.end() && (!chunk || next->first < chunk->second); ++next)

@@ -84,7 +84,7 @@ class DelayedMessages final : public QueueMessages {
                                std::vector<ChunkWrite>& writes) override;
   bool flush_to_chunks(Position first, Position last, std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                        std::vector<ChunkWrite>& writes) override;
-  void on_chunk_written(Level level, Position chunk) override;
+  void on_chunk_written(Priority priority, Position chunk) override;
   void take_changed_chunks(std::vector<ChunkMeta>& changed, std::vector<ChunkKey>& erased) override;
 
  private:

@@ -67,16 +67,16 @@ class DelayedQueue final : public Queue {
     if (for_dead) messages_.request_chunks(bytes_ahead, loads);
     return !for_dead || (messages_.due() != nullptr && messages_.due()->needs_chunks());
   }
-  std::uint32_t on_chunk_loaded(Level, Position chunk, const std::vector<StoredMessage>& messages, const Now&,
+  std::uint32_t on_chunk_loaded(Priority, Position chunk, const std::vector<StoredMessage>& messages, const Now&,
                                 QueueEffects&) override {
     const std::vector<Position> lost = messages_.on_chunk_loaded(chunk, messages);
     for (const Position position : lost) messages_.remove(position, is_durable_);
     return static_cast<std::uint32_t>(lost.size());
   }
-  bool visit_ready(Level, Position after, ReadyVisitor& visitor) const override {
+  bool visit_ready(Priority, Position after, ReadyVisitor& visitor) const override {
     return messages_.visit_behind(after, visitor);
   }
-  std::size_t remove_ready(Level, std::span<const Removal> removals, const Now&, QueueEffects&) override {
+  std::size_t remove_ready(Priority, std::span<const Removal> removals, const Now&, QueueEffects&) override {
     std::size_t removed = 0;
     for (const Removal& removal : removals)
       if (messages_.remove(removal.position, is_durable_)) ++removed;

@@ -22,16 +22,16 @@ class ChunkWriter {
   // Pages out a batch of ready messages, and returns the cold ranges that replace them in the queue. A range keeps its
   // messages in memory until the store has written its chunk. No new chunk spans a message of `dead`, which is null if
   // the queue has no dead messages. Requires: ascending positions.
-  std::vector<ColdRange> page_out(Level level, std::vector<QueuedMessage> batch, const DeadMessages* dead,
+  std::vector<ColdRange> page_out(Priority priority, std::vector<QueuedMessage> batch, const DeadMessages* dead,
                                   const Now& now);
   // Writes messages, grouped by priority level, to new chunks until about bytes_max are written. Returns false if
   // unwritten messages remain. Requires: none of the messages is in a chunk yet.
-  bool write(std::vector<std::vector<StoredMessage>>& by_level, std::size_t bytes_max, std::size_t chunk_bytes);
+  bool write(std::vector<std::vector<StoredMessage>>& by_priority, std::size_t bytes_max, std::size_t chunk_bytes);
 
  private:
   // Builds one cold range that starts at batch[at]. The range refers to the chunk that already contains its messages,
   // or to a newly created chunk if there is none.
-  ColdRange make_range(Level level, std::vector<QueuedMessage>& batch, std::size_t at, const DeadMessages* dead,
+  ColdRange make_range(Priority priority, std::vector<QueuedMessage>& batch, std::size_t at, const DeadMessages* dead,
                        const Now& now);
 
   QueueId queue_;

@@ -8,15 +8,15 @@ void DeadLettering::discard(FifoMessages& messages, QueuedMessage queued, DeathR
                             QueueEffects& effects) const {
   count(messages, reason, messages.needs_wal(*queued.message), effects);
   if (!has_target_) return messages.remove(queued);
-  const Level level = messages.level_of(queued);
+  const Priority priority = messages.priority_of(queued);
   const std::size_t body_bytes = queued.message->body_bytes();
-  messages.add_dead(level, std::move(queued), body_bytes, reason);
+  messages.add_dead(priority, std::move(queued), body_bytes, reason);
 }
 
 void DeadLettering::reject_paged(FifoMessages& messages, const UnackedMessage& rejected, QueueEffects& effects) const {
   count(messages, DeathReason::rejected, messages.is_durable(), effects);
-  if (!has_target_) return messages.remove_paged(rejected.level, rejected.queued.position);
-  messages.add_dead(rejected.level, {{}, rejected.queued.position, 1}, rejected.body_bytes, DeathReason::rejected);
+  if (!has_target_) return messages.remove_paged(rejected.priority, rejected.queued.position);
+  messages.add_dead(rejected.priority, {{}, rejected.queued.position, 1}, rejected.body_bytes, DeathReason::rejected);
 }
 
 void DeadLettering::count(const FifoMessages& messages, DeathReason reason, bool is_stored,
@@ -31,8 +31,8 @@ bool DeadLettering::is_behind(const FifoMessages& messages) const {
   if (!has_target_) return false;
   if (messages.dead() != nullptr) return true;
   for (std::size_t number = 0; number < messages.ready().level_count(); ++number)
-    if (const PriorityLevel& level = messages.ready().level(static_cast<Level>(number));
-        level.hides_deadline() && !level.is_evicted())
+    if (const PriorityLevel& priority = messages.ready().priority(static_cast<Priority>(number));
+        priority.hides_deadline() && !priority.is_evicted())
       return true;
   return false;
 }

@@ -17,30 +17,30 @@ namespace warren::broker {
 // without deliveries in between.
 class DeliveryOrder {
  public:
-  void on_delivered(Level level, Position position) {
-    Position& last = last_position(level);
+  void on_delivered(Priority priority, Position position) {
+    Position& last = last_position(priority);
     last = std::max(last, position);
   }
 
   // Reverts a delivery that did not reach the client. Returns whether a client may have received a later message.
-  bool undo_delivery(Level level, Position position) {
-    Position& last = last_position(level);
+  bool undo_delivery(Priority priority, Position position) {
+    Position& last = last_position(priority);
     if (position < last) return true;
     last = position - 1;
     return false;
   }
 
  private:
-  Position& last_position(Level level) {
-    if (level == 0) return last_;
-    if (!last_by_level_) last_by_level_ = std::make_unique<std::vector<Position>>();
-    if (last_by_level_->size() < level) last_by_level_->resize(level);
-    return (*last_by_level_)[level - 1];
+  Position& last_position(Priority priority) {
+    if (priority == 0) return last_;
+    if (!last_by_priority_) last_by_priority_ = std::make_unique<std::vector<Position>>();
+    if (last_by_priority_->size() < priority) last_by_priority_->resize(priority);
+    return (*last_by_priority_)[priority - 1];
   }
 
   // Upper bounds of the positions that clients may have received.
-  Position last_ = 0;                                     // for level 0, the only level of a queue without priorities
-  std::unique_ptr<std::vector<Position>> last_by_level_;  // for levels 1 and higher; null without priorities
+  Position last_ = 0;  // for level 0, the only level of a queue without priorities
+  std::unique_ptr<std::vector<Position>> last_by_priority_;  // for levels 1 and higher; null without priorities
 };
 
 }  // namespace warren::broker

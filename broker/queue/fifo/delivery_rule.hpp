@@ -125,7 +125,7 @@ class DeliveryRule {
 
   // Implements Queue::visit_ready() if the rule holds back messages that browsing must include, and returns its result.
   // Returns nullopt to leave the visit to the queue.
-  virtual std::optional<bool> visit_ready(Level, Position /*after*/, ReadyVisitor&) const { return std::nullopt; }
+  virtual std::optional<bool> visit_ready(Priority, Position /*after*/, ReadyVisitor&) const { return std::nullopt; }
   // Releases those of the listed messages that the rule holds back, so that the queue can remove them.
   virtual void release(std::span<const Removal>) {}
   virtual void describe(QueueDescription&) const {}

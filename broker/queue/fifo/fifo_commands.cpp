@@ -238,7 +238,7 @@ void FifoQueue::reply_to_get(const Get& get, QueueEffects& effects) {
     reply.remaining = as_count(ready_count());
     reply.message = queued.message;
     set_delivery_count(reply, queued);
-    delivery_order_.on_delivered(messages_.level_of(queued), queued.position);
+    delivery_order_.on_delivered(messages_.priority_of(queued), queued.position);
     if (get.no_ack) {
       messages_.remove(queued);
     } else {
@@ -359,7 +359,7 @@ void FifoQueue::deliver(QueueConsumer& consumer, QueuedMessage queued, QueueEffe
   effects.count(consumer.no_ack ? &MessageCounts::deliver_no_ack : &MessageCounts::deliver);
   if (queued.redelivered != 0) effects.count(&MessageCounts::redeliver);
   consumers_->on_delivered(consumer, *queued.message, effects.window_reserve, effects.replication != nullptr);
-  delivery_order_.on_delivered(messages_.level_of(queued), queued.position);
+  delivery_order_.on_delivered(messages_.priority_of(queued), queued.position);
   Delivery delivery{{}, messages_.ref(), queued.position, consumer.channel, consumer.id, queued.redelivered != 0};
   set_delivery_count(delivery, queued);
   if (consumer.no_ack) {
@@ -429,21 +429,21 @@ void FifoQueue::finish_delivery(UnackedMessage&& delivery, AckOutcome outcome, Q
     case AckOutcome::rejected: return discard(std::move(queued), DeathReason::rejected, effects);
     case AckOutcome::requeued: queued.redelivered = 1; break;
     case AckOutcome::undelivered:
-      if (delivery_order_.undo_delivery(messages_.level_of(queued), queued.position)) queued.redelivered = 1;
+      if (delivery_order_.undo_delivery(messages_.priority_of(queued), queued.position)) queued.redelivered = 1;
       break;
   }
-  const Level level = messages_.level_of(queued);
-  messages_.ready().requeue(level, {std::move(queued)});
+  const Priority priority = messages_.priority_of(queued);
+  messages_.ready().requeue(priority, {std::move(queued)});
 }
 
 void FifoQueue::finish_paged_delivery(UnackedMessage&& delivery, AckOutcome outcome, QueueEffects& effects) {
   QueuedMessage& queued = delivery.queued;
   const Position position = queued.position;
   if (outcome == AckOutcome::rejected) return dead_lettering_.reject_paged(messages_, delivery, effects);
-  if (outcome == AckOutcome::acked) return messages_.remove_paged(delivery.level, position);
-  if (outcome == AckOutcome::requeued || delivery_order_.undo_delivery(delivery.level, position))
+  if (outcome == AckOutcome::acked) return messages_.remove_paged(delivery.priority, position);
+  if (outcome == AckOutcome::requeued || delivery_order_.undo_delivery(delivery.priority, position))
     queued.redelivered = 1;
-  messages_.ready().requeue(delivery.level, {std::move(queued), delivery.body_bytes});
+  messages_.ready().requeue(delivery.priority, {std::move(queued), delivery.body_bytes});
 }
 
 }  // namespace warren::broker

@@ -18,7 +18,7 @@ void FifoMessages::record_enqueued(const QueuedMessage& queued, WalBypass bypass
   if (needs_wal(*queued.message)) storage_->record_arrival(ref_.id, arrivals_.last(), effects.wal);
   // Writing many tiny chunks and their index entries costs more than writing the messages twice.
   constexpr std::size_t kChunkWorthyBytes = 16 << 10;
-  const bool is_backlog = !ready_.level(level_of(queued)).cold().empty() &&
+  const bool is_backlog = !ready_.priority(priority_of(queued)).cold().empty() &&
                           (queued.message->body_bytes() >= kChunkWorthyBytes || !ready_.has_many_levels());
   if (needs_wal(*queued.message) && is_backlog)
     effects.wal.enqueue_backlog(ref_.id, queued.position, queued.message, to_wall(queued.deadline, now), bypass);
@@ -29,7 +29,7 @@ void FifoMessages::record_enqueued(const QueuedMessage& queued, WalBypass bypass
   // Enqueue records have no redelivered flag, so a `delivered` record carries it. After recovery that marks earlier
   // messages too, which is better than a missing mark. Their deliveries then record nothing, so the WAL needs the mark
   // even if this message is transient.
-  if (queued.redelivered != 0) storage().on_delivered(level_of(queued), queued.position, durable_);
+  if (queued.redelivered != 0) storage().on_delivered(priority_of(queued), queued.position, durable_);
 }
 
 void FifoMessages::add_key(const DeduplicationKey& key, const Now& now, QueueEffects& effects) {
@@ -41,18 +41,19 @@ void FifoMessages::add_key(const DeduplicationKey& key, const Now& now, QueueEff
 void FifoMessages::remove_ready(DroppedMessages* dropped) {
   memory_bytes_ -= ready_.in_memory().bytes;
   if (storage_ != nullptr)
-    for (std::size_t level = 0; level < ready_.level_count(); ++level) record_ready_removed(static_cast<Level>(level));
+    for (std::size_t priority = 0; priority < ready_.level_count(); ++priority)
+      record_ready_removed(static_cast<Priority>(priority));
   ready_.clear(dropped);
 }
 
-void FifoMessages::record_ready_removed(Level at) {
-  const PriorityLevel& level = ready_.level(at);
+void FifoMessages::record_ready_removed(Priority at) {
+  const PriorityLevel& priority = ready_.priority(at);
   Position first = 1;
   Position last = 0;
   const auto remove_run = [&] {
     if (first <= last) storage_->on_run_removed(at, first, last, durable_);
   };
-  level.for_each_hot([&](const QueuedMessage& queued) {
+  priority.for_each_hot([&](const QueuedMessage& queued) {
     if (queued.position != last + 1) {
       remove_run();
       first = queued.position;
@@ -60,10 +61,10 @@ void FifoMessages::record_ready_removed(Level at) {
     last = queued.position;
   });
   remove_run();
-  if (level.requeued() != nullptr)
-    level.requeued()->for_each_paged([&](Position position) { storage_->on_removed(at, position, durable_); });
-  for (std::size_t i = 0; i < level.cold().size(); ++i) {
-    const ColdRange& run = level.cold()[i];
+  if (priority.requeued() != nullptr)
+    priority.requeued()->for_each_paged([&](Position position) { storage_->on_removed(at, position, durable_); });
+  for (std::size_t i = 0; i < priority.cold().size(); ++i) {
+    const ColdRange& run = priority.cold()[i];
     if (run.state != ColdRange::State::in_memory) storage_->on_range_removed(at, run.first, run.last, durable_);
   }
 }
@@ -85,11 +86,11 @@ void FifoMessages::clear(QueueEffects& effects) {
 Position FifoMessages::first_ready() const {
   Position first = next_position_;
   for (std::size_t number = 0; !ready_.empty() && number < ready_.level_count(); ++number) {
-    const auto at = static_cast<Level>(number);
-    const PriorityLevel& level = ready_.level(at);
-    if (level.empty()) continue;
-    const bool is_exact = level.available() || storage_ == nullptr;
-    first = std::min(first, is_exact ? level.first_position() : chunks()->first_live(at, level.first_position()));
+    const auto at = static_cast<Priority>(number);
+    const PriorityLevel& priority = ready_.priority(at);
+    if (priority.empty()) continue;
+    const bool is_exact = priority.available() || storage_ == nullptr;
+    first = std::min(first, is_exact ? priority.first_position() : chunks()->first_live(at, priority.first_position()));
   }
   return first;
 }
@@ -108,7 +109,7 @@ void FifoMessages::fit_arrivals(const Now& now, QueueEffects& effects) {
 
 // ---- messages on their way to the dead-letter exchange ----
 
-void FifoMessages::add_dead(Level level, QueuedMessage queued, std::size_t body_bytes, DeathReason reason) {
+void FifoMessages::add_dead(Priority priority, QueuedMessage queued, std::size_t body_bytes, DeathReason reason) {
   if (dead_ == nullptr) dead_ = std::make_unique<DeadMessages>(DeadBodies(storage().chunks(), levels()));
   const Position position = queued.position;
   // For publishers the message has left the queue, although it stays until its dead letter is confirmed.
@@ -119,13 +120,13 @@ void FifoMessages::add_dead(Level level, QueuedMessage queued, std::size_t body_
     record_delivered(queued);
     forget(queued);
   }
-  dead_->add({position, reason, is_repeated}, level, std::move(queued), body_bytes);
+  dead_->add({position, reason, is_repeated}, priority, std::move(queued), body_bytes);
 }
 
 void FifoMessages::end_dead_batch(QueueEffects& effects) {
   if (!is_at_rest(effects.phase))
     dead_->take_finished([&](const DeadMessages::Finished& one) {
-      if (one.level) storage_->on_removed(*one.level, one.position, durable_ && one.may_be_persistent);
+      if (one.priority) storage_->on_removed(*one.priority, one.position, durable_ && one.may_be_persistent);
       if (one.outcome == DeadMessages::Outcome::confirmed && effects.host_counts != nullptr)
         ++effects.host_counts->dead_confirmed;
     });
@@ -138,8 +139,9 @@ void FifoMessages::end_dead_batch(QueueEffects& effects) {
 Position FifoMessages::last_delivered() const {
   Position last = 0;
   for (std::size_t index = 0; storage_ != nullptr && index < ready_.level_count(); ++index)
-    if (const auto level = static_cast<Level>(index); ready_.level(level).size() != 0 || unacked_.size() != 0)
-      last = std::max(last, storage_->last_delivered(level));
+    if (const auto priority = static_cast<Priority>(index);
+        ready_.priority(priority).size() != 0 || unacked_.size() != 0)
+      last = std::max(last, storage_->last_delivered(priority));
   return last;
 }
 
@@ -149,7 +151,7 @@ void FifoMessages::set_mirrored(bool on) {
   if (!begins) return;
   // Deliveries of transient messages were not recorded until now.
   for_each_ready([this](const QueuedMessage& queued) {
-    if (queued.redelivered != 0) storage().on_delivered(level_of(queued), queued.position, durable_);
+    if (queued.redelivered != 0) storage().on_delivered(priority_of(queued), queued.position, durable_);
   });
   for_each_unacked([this](const QueuedMessage& queued) { record_delivered(queued); });
 }
@@ -169,12 +171,12 @@ QueueContents FifoMessages::take_contents() {
   contents.next_position = next_position_;
   contents.arrivals = std::exchange(arrivals_, {});
   const auto give = [&](const QueuedMessage& queued) {
-    const Level level = level_of(queued);
+    const Priority priority = priority_of(queued);
     // For a message in a chunk this may be the only record of its delivery.
     if (queued.redelivered != 0 && storage_ != nullptr)
-      storage_->on_delivered(level, queued.position, needs_wal(*queued.message));
-    const auto chunk = storage_ == nullptr ? std::nullopt : storage_->chunks().find_holding(level, queued.position);
-    if (!chunk || !storage_->chunks().is_stored(level, *chunk)) contents.messages.push_back(queued);
+      storage_->on_delivered(priority, queued.position, needs_wal(*queued.message));
+    const auto chunk = storage_ == nullptr ? std::nullopt : storage_->chunks().find_holding(priority, queued.position);
+    if (!chunk || !storage_->chunks().is_stored(priority, *chunk)) contents.messages.push_back(queued);
   };
   for_each_ready(give);
   for_each_unacked([&](QueuedMessage queued) {
@@ -194,7 +196,7 @@ PositionSet FifoMessages::positions() const {
   std::vector<PositionRange> ranges;
   if (storage_ != nullptr)
     append_live_positions(
-        storage_->chunks(), [](Level, Position) { return true; }, ranges);
+        storage_->chunks(), [](Priority, Position) { return true; }, ranges);
   const auto add = [&](const QueuedMessage& queued) { append_position(queued.position, ranges); };
   for_each_ready(add);
   for_each_unacked(add);

@@ -36,8 +36,10 @@ class FifoMessages final : public QueueMessages {
   DeadMessages* dead() const { return dead_.get(); }
   // Whether the queue should avoid making more dead messages; see DeadMessages::Status.
   bool has_too_many_dead() const { return dead_ != nullptr && dead_->status.is_full; }
-  Level level_of(const QueuedMessage& queued) const { return ready_.level_of(*queued.message); }
-  Level level_of(const UnackedMessage& one) const { return one.queued.message ? level_of(one.queued) : one.level; }
+  Priority priority_of(const QueuedMessage& queued) const { return ready_.priority_of(*queued.message); }
+  Priority priority_of(const UnackedMessage& one) const {
+    return one.queued.message ? priority_of(one.queued) : one.priority;
+  }
   // The position of the next new message.
   Position next_position() const { return next_position_; }
   bool is_durable() const { return durable_; }
@@ -62,7 +64,7 @@ class FifoMessages final : public QueueMessages {
   void add_key(const DeduplicationKey& key, const Now& now, QueueEffects& effects);
   void record_delivered(const QueuedMessage& queued) {
     const bool in_wal = needs_wal(*queued.message);
-    if (in_wal || mirrored_) storage().on_delivered(level_of(queued), queued.position, in_wal);
+    if (in_wal || mirrored_) storage().on_delivered(priority_of(queued), queued.position, in_wal);
   }
   // Sets the nodes that have consumers, and replicates the list if it changed (see QueueStorage::consumer_nodes()).
   void record_consumer_nodes(const std::vector<NodeId>& nodes) {
@@ -70,8 +72,8 @@ class FifoMessages final : public QueueMessages {
   }
   // Whether this message or a later one of its priority level was recorded as delivered. For rules that count
   // deliveries.
-  bool was_delivered(Level level, Position position) const {
-    return storage_ != nullptr && storage_->was_delivered(level, position);
+  bool was_delivered(Priority priority, Position position) const {
+    return storage_ != nullptr && storage_->was_delivered(priority, position);
   }
   Position last_delivered() const;
   // Sets and records a delivery count. `message`: null if it is paged out or unknown.
@@ -83,12 +85,12 @@ class FifoMessages final : public QueueMessages {
   // Removes a message for good and records its removal. Requires: it was already taken out of ready() or unacked().
   void remove(const QueuedMessage& queued) {
     forget(queued);
-    if (storage_ != nullptr) storage_->on_removed(level_of(queued), queued.position, needs_wal(*queued.message));
+    if (storage_ != nullptr) storage_->on_removed(priority_of(queued), queued.position, needs_wal(*queued.message));
   }
   // Removes a message that was never recorded in the WAL or for a mirror, so that no removal record is needed.
   void forget(const QueuedMessage& queued) { memory_bytes_ -= queued.message->footprint_bytes(); }
   // Removes a message that is paged out.
-  void remove_paged(Level level, Position position) { storage().on_removed(level, position, durable_); }
+  void remove_paged(Priority priority, Position position) { storage().on_removed(priority, position, durable_); }
   // Removes all ready messages. If `dropped` is not null, the messages are moved there to be freed later.
   void remove_ready(DroppedMessages* dropped);
   // Removes all messages and erases all chunks, when the queue is deleted.
@@ -112,7 +114,7 @@ class FifoMessages final : public QueueMessages {
 
   // Keeps a dead message until the dead-letter service has finished it. `queued.message` is null if it is paged out.
   // Requires: it was already taken out of ready() or unacked().
-  void add_dead(Level level, QueuedMessage queued, std::size_t body_bytes, DeathReason reason);
+  void add_dead(Priority priority, QueuedMessage queued, std::size_t body_bytes, DeathReason reason);
   // Removes the finished dead messages, and offers the new ones to the service. Requires: dead() is not null.
   void end_dead_batch(QueueEffects& effects);
   std::unique_ptr<DeadMessages> take_dead() { return std::move(dead_); }
@@ -141,7 +143,7 @@ class FifoMessages final : public QueueMessages {
   // `ahead.for_dead` is false.
   bool request_chunks(const ReadAhead& ahead, std::vector<ChunkRequest>& loads);
   // Restores the paged-out messages of a loaded chunk. Returns the number of lost messages.
-  std::uint32_t on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages,
+  std::uint32_t on_chunk_loaded(Priority priority, Position chunk, const std::vector<StoredMessage>& messages,
                                 const Now& now);
   std::size_t heap_bytes() const;
 
@@ -167,7 +169,7 @@ class FifoMessages final : public QueueMessages {
                                std::vector<ChunkWrite>& writes) override;
   bool flush_to_chunks(Position first, Position last, std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                        std::vector<ChunkWrite>& writes) override;
-  void on_chunk_written(Level level, Position chunk) override;
+  void on_chunk_written(Priority priority, Position chunk) override;
   void take_changed_chunks(std::vector<ChunkMeta>& changed, std::vector<ChunkKey>& erased) override;
 
  private:
@@ -180,7 +182,7 @@ class FifoMessages final : public QueueMessages {
   // Includes the dead messages at first..last.
   template <class Function>
   void for_each_unacked(Function&& visit, Position first = 0, Position last = ~Position{0}) const;
-  void record_ready_removed(Level level);
+  void record_ready_removed(Priority priority);
   // Adds an arrival mark, which records that the messages from the next position on arrived in the current second.
   void mark_arrival(const Now& now);
   // Drops the obsolete arrival marks of an empty queue, or adds a first mark if the ready messages have none.
@@ -188,18 +190,19 @@ class FifoMessages final : public QueueMessages {
 
   // ---- ready messages (ready_paging.cpp) ----
 
-  bool is_demanded(Level level) const;
+  bool is_demanded(Priority priority) const;
   // Drops all ready messages of a priority level from memory, and returns the bytes freed. Requires: each of these
   // messages is in a chunk that the store has written.
-  std::size_t evict_stored(Level level, const Now& now, std::vector<ChunkWrite>& writes);
+  std::size_t evict_stored(Priority priority, const Now& now, std::vector<ChunkWrite>& writes);
   // Removes the messages at first..last that a loaded chunk should have contained but did not. Otherwise they would be
   // reported as lost again after a restart.
-  void remove_missing(Level level, Position first, Position last, const std::vector<StoredMessage>& loaded_messages);
+  void remove_missing(Priority priority, Position first, Position last,
+                      const std::vector<StoredMessage>& loaded_messages);
 
   // ---- messages that are or were unacked (unacked_paging.cpp) ----
 
   std::size_t requeued_front_bytes() const;
-  std::size_t page_out_requeued(Level level, std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
+  std::size_t page_out_requeued(Priority priority, std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                                 std::vector<ChunkWrite>& writes);
   std::size_t page_out_range(Position first, Position last, std::size_t chunk_bytes, const Now& now,
                              std::vector<ChunkWrite>& writes);
@@ -207,7 +210,7 @@ class FifoMessages final : public QueueMessages {
   // QueuedMessage&) returns that a stored chunk contains them. Returns the bytes freed.
   template <class MayLeave>
   std::size_t drop_from_memory(Position first, Position last, MayLeave&& may_leave);
-  void drop_stored(Level level, Position chunk);
+  void drop_stored(Priority priority, Position chunk);
   // Returns the bytes that are freed now or when the writes are done. The first `kept_bytes` of waiting messages stay.
   std::size_t page_out_dead(std::size_t bytes_max, std::size_t kept_bytes, std::size_t chunk_bytes, const Now& now,
                             std::vector<ChunkWrite>& writes);
@@ -229,8 +232,8 @@ class FifoMessages final : public QueueMessages {
 
 template <class Function>
 void FifoMessages::for_each_ready(Function&& visit) const {
-  for (std::size_t level = 0; level < ready_.level_count(); ++level)
-    ready_.level(static_cast<Level>(level)).for_each_hot(visit);
+  for (std::size_t priority = 0; priority < ready_.level_count(); ++priority)
+    ready_.priority(static_cast<Priority>(priority)).for_each_hot(visit);
 }
 
 template <class Function>

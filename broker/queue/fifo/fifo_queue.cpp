@@ -281,11 +281,11 @@ bool FifoQueue::take_chunk_requests(std::size_t bytes_ahead, std::vector<ChunkRe
   return messages_.request_chunks({bytes_ahead, wanted, limited, for_dead}, loads);
 }
 
-std::uint32_t FifoQueue::on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages,
+std::uint32_t FifoQueue::on_chunk_loaded(Priority priority, Position chunk, const std::vector<StoredMessage>& messages,
                                          const Now& now, QueueEffects& effects) {
   if (messages_.chunks() == nullptr) return 0;
   effects.count_disk_reads(messages.size());
-  const std::uint32_t lost = messages_.on_chunk_loaded(level, chunk, messages, now);
+  const std::uint32_t lost = messages_.on_chunk_loaded(priority, chunk, messages, now);
   on_head_changed(effects);
   enforce_length_limit(effects);
   discard_expired_if_room(now.instant_ms, effects);
@@ -294,21 +294,21 @@ std::uint32_t FifoQueue::on_chunk_loaded(Level level, Position chunk, const std:
   return lost;
 }
 
-bool FifoQueue::visit_ready(Level level, Position after, ReadyVisitor& visitor) const {
+bool FifoQueue::visit_ready(Priority priority, Position after, ReadyVisitor& visitor) const {
   for (const DeliveryRule* rule : rules())
-    if (const std::optional<bool> is_complete = rule->visit_ready(level, after, visitor)) return *is_complete;
-  return messages_.ready().level(level).visit_behind(after, {messages_.chunks(), level}, visitor);
+    if (const std::optional<bool> is_complete = rule->visit_ready(priority, after, visitor)) return *is_complete;
+  return messages_.ready().priority(priority).visit_behind(after, {messages_.chunks(), priority}, visitor);
 }
 
-std::size_t FifoQueue::remove_ready(Level level, std::span<const Removal> removals, const Now& now,
+std::size_t FifoQueue::remove_ready(Priority priority, std::span<const Removal> removals, const Now& now,
                                     QueueEffects& effects) {
   for (DeliveryRule* rule : rules()) rule->release(removals);
-  const std::vector<QueuedMessage> taken = messages_.ready().take(removals, {messages_.chunks(), level});
+  const std::vector<QueuedMessage> taken = messages_.ready().take(removals, {messages_.chunks(), priority});
   for (const QueuedMessage& queued : taken) {
     if (queued.message)
       messages_.remove(queued);
     else
-      messages_.remove_paged(level, queued.position);
+      messages_.remove_paged(priority, queued.position);
   }
   on_head_changed(effects);
   // The next message may have been behind paged-out ones.

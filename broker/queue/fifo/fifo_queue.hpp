@@ -56,10 +56,10 @@ class FifoQueue final : public Queue {
   void set_mirrored(bool on) override { messages_.set_mirrored(on); }
   QueueContents take_contents() override;
   bool take_chunk_requests(std::size_t bytes_ahead, std::vector<ChunkRequest>& loads, bool for_dead) override;
-  std::uint32_t on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages, const Now& now,
-                                QueueEffects& effects) override;
-  bool visit_ready(Level level, Position after, ReadyVisitor& visitor) const override;
-  std::size_t remove_ready(Level level, std::span<const Removal> removals, const Now& now,
+  std::uint32_t on_chunk_loaded(Priority priority, Position chunk, const std::vector<StoredMessage>& messages,
+                                const Now& now, QueueEffects& effects) override;
+  bool visit_ready(Priority priority, Position after, ReadyVisitor& visitor) const override;
+  std::size_t remove_ready(Priority priority, std::span<const Removal> removals, const Now& now,
                            QueueEffects& effects) override;
   QueueDepth depth() const override;
   QueueStats stats() const override;

@@ -6,8 +6,8 @@ namespace warren::broker {
 
 void HeldGroup::release(Position first, Position last) {
   take(first, last, [this](UnackedMessage&& held) {
-    const Level level = messages_.level_of(held);
-    messages_.ready().requeue(level, {std::move(held.queued), held.body_bytes});
+    const Priority priority = messages_.priority_of(held);
+    messages_.ready().requeue(priority, {std::move(held.queued), held.body_bytes});
   });
 }
 

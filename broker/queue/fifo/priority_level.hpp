@@ -40,10 +40,10 @@ struct ColdRange {
 // A view of the chunk index that is restricted to one priority level.
 struct LevelChunks {
   const ChunkIndex* index = nullptr;  // null: no message is paged out
-  Level level = 0;
+  Priority priority = 0;
 
   // Returns the first position of the chunk that contains the message, or 0 if no chunk does.
-  Position holding(Position position) const { return index->find_holding(level, position).value_or(0); }
+  Position holding(Position position) const { return index->find_holding(priority, position).value_or(0); }
 };
 
 // The ready messages of one priority. They are delivered in this order: requeued messages by position, the front (in

@@ -15,11 +15,11 @@ ReadyMessages::ReadyMessages(std::optional<std::uint8_t> max_priority) {
   levels_->by_priority.resize(std::max<std::size_t>(*max_priority, 1) + 1);
 }
 
-void ReadyMessages::requeue(Level at, RequeuedMessages::Entry entry) {
+void ReadyMessages::requeue(Priority at, RequeuedMessages::Entry entry) {
   ++size_;
   body_bytes_ += entry.queued.message ? entry.queued.message->body_bytes() : entry.body_bytes;
   if (levels_ != nullptr) levels_->mark_occupied(at);
-  level(at).requeue(std::move(entry));
+  priority(at).requeue(std::move(entry));
 }
 
 std::optional<QueuedMessage> ReadyMessages::pop_expired(Instant now) {
@@ -28,25 +28,25 @@ std::optional<QueuedMessage> ReadyMessages::pop_expired(Instant now) {
     if (!single_level_.check_expiry(now)) return std::nullopt;
     return count_out(single_level_.pop());
   }
-  const std::optional<unsigned> level = levels_->find_expired(now);
-  if (!level) return std::nullopt;
-  return count_out(levels_->pop_from(*level));
+  const std::optional<unsigned> priority = levels_->find_expired(now);
+  if (!priority) return std::nullopt;
+  return count_out(levels_->pop_from(*priority));
 }
 
 std::vector<QueuedMessage> ReadyMessages::take(std::span<const Removal> removals, LevelChunks chunks) {
-  PriorityLevel::TakenMessages taken = level(chunks.level).take(removals, chunks);
+  PriorityLevel::TakenMessages taken = priority(chunks.priority).take(removals, chunks);
   size_ -= taken.messages.size();
   body_bytes_ -= taken.body_bytes;
-  if (levels_ != nullptr) levels_->unmark_if_empty(chunks.level);
+  if (levels_ != nullptr) levels_->unmark_if_empty(chunks.priority);
   return std::move(taken.messages);
 }
 
 void ReadyMessages::clear(DroppedMessages* dropped) {
   for (std::size_t number = 0; dropped != nullptr && number < level_count(); ++number)
-    dropped->add(std::exchange(level(static_cast<Level>(number)), PriorityLevel()));
+    dropped->add(std::exchange(priority(static_cast<Priority>(number)), PriorityLevel()));
   single_level_.clear();
   if (levels_ != nullptr) {
-    for (PriorityLevel& level : levels_->by_priority) level.clear();
+    for (PriorityLevel& priority : levels_->by_priority) priority.clear();
     levels_->occupied = {};
   }
   size_ = 0;
@@ -64,22 +64,22 @@ bool ReadyMessages::has_many_levels() const {
 MessageTotals ReadyMessages::in_memory() const {
   if (levels_ == nullptr) return single_level_.in_memory();
   MessageTotals totals;
-  for (const PriorityLevel& level : levels_->by_priority) totals += level.in_memory();
+  for (const PriorityLevel& priority : levels_->by_priority) totals += priority.in_memory();
   return totals;
 }
 
-void ReadyMessages::restore_cold(Level at, std::vector<ColdRange> runs) {
+void ReadyMessages::restore_cold(Priority at, std::vector<ColdRange> runs) {
   for (const ColdRange& run : runs) {
     size_ += run.count;
     body_bytes_ += run.body_bytes;
   }
   if (levels_ != nullptr && !runs.empty()) levels_->mark_occupied(at);
-  level(at).restore_cold(std::move(runs));
+  priority(at).restore_cold(std::move(runs));
 }
 
-PriorityLevel::MissingMessages ReadyMessages::on_chunk_loaded(Level at, Position chunk, Position chunk_last,
+PriorityLevel::MissingMessages ReadyMessages::on_chunk_loaded(Priority at, Position chunk, Position chunk_last,
                                                               std::vector<QueuedMessage> messages) {
-  const PriorityLevel::MissingMessages lost = level(at).on_chunk_loaded(chunk, chunk_last, std::move(messages));
+  const PriorityLevel::MissingMessages lost = priority(at).on_chunk_loaded(chunk, chunk_last, std::move(messages));
   size_ -= lost.messages;
   body_bytes_ -= lost.body_bytes;
   if (levels_ != nullptr) levels_->unmark_if_empty(at);
@@ -87,21 +87,21 @@ PriorityLevel::MissingMessages ReadyMessages::on_chunk_loaded(Level at, Position
 }
 
 PriorityLevel& ReadyMessages::Levels::occupy_level_of(const Message& message) {
-  const std::size_t level = std::min<std::size_t>(message.traits().priority, by_priority.size() - 1);
-  mark_occupied(level);
-  return by_priority[level];
+  const std::size_t priority = std::min<std::size_t>(message.traits().priority, by_priority.size() - 1);
+  mark_occupied(priority);
+  return by_priority[priority];
 }
 
-void ReadyMessages::Levels::mark_occupied(std::size_t level) {
-  occupied[level / 64] |= std::uint64_t{1} << (level % 64);
+void ReadyMessages::Levels::mark_occupied(std::size_t priority) {
+  occupied[priority / 64] |= std::uint64_t{1} << (priority % 64);
 }
 
-void ReadyMessages::Levels::unmark_if_empty(std::size_t level) {
-  if (!by_priority[level].empty()) return;
-  occupied[level / 64] &= ~(std::uint64_t{1} << (level % 64));
+void ReadyMessages::Levels::unmark_if_empty(std::size_t priority) {
+  if (!by_priority[priority].empty()) return;
+  occupied[priority / 64] &= ~(std::uint64_t{1} << (priority % 64));
   // An empty level keeps its arrays for the next messages. No limit counts that memory, so only a few levels may.
   constexpr std::size_t kLevelsWithSpareArraysMax = 4;
-  if (by_priority.size() > kLevelsWithSpareArraysMax) by_priority[level].clear();
+  if (by_priority.size() > kLevelsWithSpareArraysMax) by_priority[priority].clear();
 }
 
 unsigned ReadyMessages::Levels::highest() const {
@@ -110,21 +110,21 @@ unsigned ReadyMessages::Levels::highest() const {
   return word * 64 + static_cast<unsigned>(std::bit_width(occupied[word])) - 1;
 }
 
-QueuedMessage ReadyMessages::Levels::pop_from(unsigned level) {
-  QueuedMessage queued = by_priority[level].pop();
-  unmark_if_empty(level);
+QueuedMessage ReadyMessages::Levels::pop_from(unsigned priority) {
+  QueuedMessage queued = by_priority[priority].pop();
+  unmark_if_empty(priority);
   return queued;
 }
 
 Instant ReadyMessages::Levels::next_deadline() const {
   Instant first = kNever;
-  for (const PriorityLevel& level : by_priority) first = std::min(first, level.next_deadline());
+  for (const PriorityLevel& priority : by_priority) first = std::min(first, priority.next_deadline());
   return first;
 }
 
 std::optional<unsigned> ReadyMessages::Levels::find_expired(Instant now) {
-  for (unsigned level = 0; level < by_priority.size(); ++level)
-    if (by_priority[level].check_expiry(now)) return level;
+  for (unsigned priority = 0; priority < by_priority.size(); ++priority)
+    if (by_priority[priority].check_expiry(now)) return priority;
   return std::nullopt;
 }
 

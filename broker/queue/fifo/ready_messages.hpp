@@ -38,7 +38,7 @@ class ReadyMessages {
     levels_->occupy_level_of(*queued.message).push(std::move(queued));
   }
   // Returns a message, which may be paged out, to its original position. Requires: it was popped from this level.
-  void requeue(Level level, RequeuedMessages::Entry entry);
+  void requeue(Priority priority, RequeuedMessages::Entry entry);
 
   // Whether the next message is in memory.
   bool available() const {
@@ -53,8 +53,8 @@ class ReadyMessages {
     return count_out(levels_ == nullptr ? single_level_.pop() : levels_->pop_from(levels_->highest()));
   }
   // Removes and returns the first message of one priority level. Requires: that message is in memory.
-  QueuedMessage pop(Level level) {
-    return count_out(levels_ == nullptr ? single_level_.pop() : levels_->pop_from(level));
+  QueuedMessage pop(Priority priority) {
+    return count_out(levels_ == nullptr ? single_level_.pop() : levels_->pop_from(priority));
   }
   // Removes and returns an expired message from the head of any priority level. Messages expire only at a head.
   std::optional<QueuedMessage> pop_expired(Instant now);
@@ -71,24 +71,26 @@ class ReadyMessages {
 
   // ---- paging ----
 
-  Level level_of(const Message& message) const {
+  Priority priority_of(const Message& message) const {
     if (levels_ == nullptr) return 0;
-    return static_cast<Level>(std::min<std::size_t>(message.traits().priority, levels_->by_priority.size() - 1));
+    return static_cast<Priority>(std::min<std::size_t>(message.traits().priority, levels_->by_priority.size() - 1));
   }
   // The level of the next message. Requires: not empty.
-  Level next_level() const { return levels_ == nullptr ? 0 : static_cast<Level>(levels_->highest()); }
+  Priority next_priority() const { return levels_ == nullptr ? 0 : static_cast<Priority>(levels_->highest()); }
   std::size_t level_count() const { return levels_ == nullptr ? 1 : levels_->by_priority.size(); }
   // Whether so many priorities have messages that a batch of small messages has only a few for each one's chunks.
   bool has_many_levels() const;
-  PriorityLevel& level(Level level) { return levels_ == nullptr ? single_level_ : levels_->by_priority[level]; }
-  const PriorityLevel& level(Level level) const {
-    return levels_ == nullptr ? single_level_ : levels_->by_priority[level];
+  PriorityLevel& priority(Priority priority) {
+    return levels_ == nullptr ? single_level_ : levels_->by_priority[priority];
+  }
+  const PriorityLevel& priority(Priority priority) const {
+    return levels_ == nullptr ? single_level_ : levels_->by_priority[priority];
   }
   MessageTotals in_memory() const;
   // Appends ranges of paged-out messages that were found during recovery. Requires: the priority level exists.
-  void restore_cold(Level level, std::vector<ColdRange> runs);
+  void restore_cold(Priority priority, std::vector<ColdRange> runs);
   // Restores the messages of a loaded chunk, and returns those that are lost. See PriorityLevel::on_chunk_loaded().
-  PriorityLevel::MissingMessages on_chunk_loaded(Level level, Position chunk, Position chunk_last,
+  PriorityLevel::MissingMessages on_chunk_loaded(Priority priority, Position chunk, Position chunk_last,
                                                  std::vector<QueuedMessage> messages);
 
  private:
@@ -99,11 +101,11 @@ class ReadyMessages {
 
     // Returns the priority level to which a message belongs, and marks that level as non-empty.
     PriorityLevel& occupy_level_of(const Message& message);
-    void mark_occupied(std::size_t level);
-    void unmark_if_empty(std::size_t level);
+    void mark_occupied(std::size_t priority);
+    void unmark_if_empty(std::size_t priority);
     // Returns the highest priority that has messages. Requires: at least one level has messages.
     unsigned highest() const;
-    QueuedMessage pop_from(unsigned level);
+    QueuedMessage pop_from(unsigned priority);
     Instant next_deadline() const;
     // Returns an occupied level whose head has expired; see PriorityLevel::check_expiry().
     std::optional<unsigned> find_expired(Instant now);

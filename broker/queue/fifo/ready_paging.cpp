@@ -26,19 +26,19 @@ std::size_t FifoMessages::page_out(std::size_t bytes_max, std::size_t chunk_byte
   const std::size_t front_bytes = std::min(consumed_ ? kFrontKeptBytes : 0, 2 * chunk_bytes) / ready_.level_count();
   std::size_t head_bytes = 0;
   for (std::size_t number = 0; number < ready_.level_count(); ++number) {
-    const auto at = static_cast<Level>(number);
-    PriorityLevel& level = ready_.level(at);
+    const auto at = static_cast<Priority>(number);
+    PriorityLevel& priority = ready_.priority(at);
     while (taken < bytes_max) {
-      const std::size_t hot_before = level.in_memory().bytes;
+      const std::size_t hot_before = priority.in_memory().bytes;
       if (takes_full_chunks && hot_before < chunk_bytes) break;
-      std::vector<QueuedMessage> batch = level.take_coldest(chunk_bytes, front_bytes);
+      std::vector<QueuedMessage> batch = priority.take_coldest(chunk_bytes, front_bytes);
       if (batch.empty()) break;
-      taken += hot_before - level.in_memory().bytes;
+      taken += hot_before - priority.in_memory().bytes;
       ChunkWriter writer(ref_.id, storage().chunks(), writes);
-      level.insert_cold(writer.page_out(at, std::move(batch), dead_.get(), now));
-      memory_bytes_ -= hot_before - level.in_memory().bytes;
+      priority.insert_cold(writer.page_out(at, std::move(batch), dead_.get(), now));
+      memory_bytes_ -= hot_before - priority.in_memory().bytes;
     }
-    if (level.available()) head_bytes += level.head().message->footprint_bytes();
+    if (priority.available()) head_bytes += priority.head().message->footprint_bytes();
     // Requeued messages go last, because they are delivered before the rest of the level.
     if (taken < bytes_max) taken += page_out_requeued(at, bytes_max - taken, chunk_bytes, now, writes);
   }
@@ -47,9 +47,9 @@ std::size_t FifoMessages::page_out(std::size_t bytes_max, std::size_t chunk_byte
   return taken;
 }
 
-bool FifoMessages::is_demanded(Level level) const {
+bool FifoMessages::is_demanded(Priority priority) const {
   return demand_ == Demand::all_levels ||
-         (demand_ == Demand::next_message && !ready_.empty() && level == ready_.next_level());
+         (demand_ == Demand::next_message && !ready_.empty() && priority == ready_.next_priority());
 }
 
 // An eviction may take two calls: the first one writes the messages, and the second one drops them, because a level
@@ -62,13 +62,13 @@ std::size_t FifoMessages::evict(std::size_t bytes_max, std::size_t chunk_bytes, 
   Position first_unwritten = ~Position{0};
   Position last_unwritten = 0;
   for (std::size_t number = 0; number < ready_.level_count(); ++number) {
-    const auto at = static_cast<Level>(number);
-    const PriorityLevel& level = ready_.level(at);
-    const bool knows_deadline = level.available() || level.is_evicted();
-    if (level.in_memory().messages == 0 || !knows_deadline || is_demanded(at)) continue;
-    if (level.next_deadline() <= now.instant_ms) continue;
+    const auto at = static_cast<Priority>(number);
+    const PriorityLevel& priority = ready_.priority(at);
+    const bool knows_deadline = priority.available() || priority.is_evicted();
+    if (priority.in_memory().messages == 0 || !knows_deadline || is_demanded(at)) continue;
+    if (priority.next_deadline() <= now.instant_ms) continue;
     bool is_stored = true;
-    level.for_each_hot([&](const QueuedMessage& queued) {
+    priority.for_each_hot([&](const QueuedMessage& queued) {
       const std::optional<Position> chunk = chunks.find_holding(at, queued.position);
       is_stored &= chunk && chunks.is_stored(at, *chunk);
       if (chunk) return;
@@ -84,54 +84,54 @@ std::size_t FifoMessages::evict(std::size_t bytes_max, std::size_t chunk_bytes, 
   return taken;
 }
 
-std::size_t FifoMessages::evict_stored(Level at, const Now& now, std::vector<ChunkWrite>& writes) {
-  PriorityLevel& level = ready_.level(at);
-  const std::size_t before = level.in_memory().bytes;
+std::size_t FifoMessages::evict_stored(Priority at, const Now& now, std::vector<ChunkWrite>& writes) {
+  PriorityLevel& priority = ready_.priority(at);
+  const std::size_t before = priority.in_memory().bytes;
   ChunkWriter writer(ref_.id, storage().chunks(), writes);
-  level.insert_cold(writer.page_out(at, level.begin_eviction(), dead_.get(), now));
-  if (RequeuedMessages* requeued = level.requeued())
+  priority.insert_cold(writer.page_out(at, priority.begin_eviction(), dead_.get(), now));
+  if (RequeuedMessages* requeued = priority.requeued())
     requeued->page_out(0, next_position_, [&](const QueuedMessage& queued) {
       if (queued.redelivered != 0) storage().on_delivered(at, queued.position, needs_wal(*queued.message));
       return true;
     });
   // These ranges were read ahead.
-  for (std::size_t i = 0; i < level.cold().size() && level.in_memory().messages != 0; ++i)
-    if (const ColdRange& range = level.cold()[i]; range.chunk != 0 && !range.messages.empty())
-      level.on_chunk_written(range.chunk);
-  const std::size_t taken = before - level.in_memory().bytes;
+  for (std::size_t i = 0; i < priority.cold().size() && priority.in_memory().messages != 0; ++i)
+    if (const ColdRange& range = priority.cold()[i]; range.chunk != 0 && !range.messages.empty())
+      priority.on_chunk_written(range.chunk);
+  const std::size_t taken = before - priority.in_memory().bytes;
   memory_bytes_ -= taken;
   return taken;
 }
 
 void FifoMessages::end_evictions() {
   for (std::size_t number = 0; number < ready_.level_count(); ++number)
-    ready_.level(static_cast<Level>(number)).end_eviction();
+    ready_.priority(static_cast<Priority>(number)).end_eviction();
 }
 
 bool FifoMessages::flush_to_chunks(Position first, Position last, std::size_t bytes_max, std::size_t chunk_bytes,
                                    const Now& now, std::vector<ChunkWrite>& writes) {
-  std::vector<std::vector<StoredMessage>> by_level(ready_.level_count());
+  std::vector<std::vector<StoredMessage>> by_priority(ready_.level_count());
   const auto take = [&](const QueuedMessage& queued) {
-    const Level level = level_of(queued);
-    if (queued.position < first || queued.position > last || storage().chunks().find_holding(level, queued.position))
+    const Priority priority = priority_of(queued);
+    if (queued.position < first || queued.position > last || storage().chunks().find_holding(priority, queued.position))
       return;
-    by_level[level].push_back(to_stored_message(queued, now));
+    by_priority[priority].push_back(to_stored_message(queued, now));
   };
-  for (std::size_t level = 0; level < ready_.level_count(); ++level)
-    ready_.level(static_cast<Level>(level)).for_each_hot(take, first, last);
+  for (std::size_t priority = 0; priority < ready_.level_count(); ++priority)
+    ready_.priority(static_cast<Priority>(priority)).for_each_hot(take, first, last);
   for_each_unacked(take, first, last);
   if (storage_ == nullptr) return true;  // no message was taken
-  return ChunkWriter(ref_.id, storage_->chunks(), writes).write(by_level, bytes_max, chunk_bytes);
+  return ChunkWriter(ref_.id, storage_->chunks(), writes).write(by_priority, bytes_max, chunk_bytes);
 }
 
-void FifoMessages::on_chunk_written(Level level, Position chunk) {
+void FifoMessages::on_chunk_written(Priority priority, Position chunk) {
   if (storage_ == nullptr) return;
-  storage_->chunks().mark_stored(level, chunk);
-  const std::size_t hot_before = ready_.level(level).in_memory().bytes;
-  ready_.level(level).on_chunk_written(chunk);
-  memory_bytes_ -= hot_before - ready_.level(level).in_memory().bytes;
-  drop_stored(level, chunk);
-  if (dead_ != nullptr) dead_->bodies().on_chunk_written(level, chunk);
+  storage_->chunks().mark_stored(priority, chunk);
+  const std::size_t hot_before = ready_.priority(priority).in_memory().bytes;
+  ready_.priority(priority).on_chunk_written(chunk);
+  memory_bytes_ -= hot_before - ready_.priority(priority).in_memory().bytes;
+  drop_stored(priority, chunk);
+  if (dead_ != nullptr) dead_->bodies().on_chunk_written(priority, chunk);
 }
 
 bool FifoMessages::request_chunks(const ReadAhead& ahead, std::vector<ChunkRequest>& loads) {
@@ -141,15 +141,15 @@ bool FifoMessages::request_chunks(const ReadAhead& ahead, std::vector<ChunkReque
   // Expired messages that were read now would only be paged out again.
   if (dead_ != nullptr && dead_->is_behind() && !ahead.wanted && demand_ == Demand::none) return left_out;
   for (std::size_t number = ready_.level_count(); number-- > 0;) {
-    const auto at = static_cast<Level>(number);
-    PriorityLevel& level = ready_.level(at);
-    if (is_demanded(at)) level.end_eviction();
-    if (level.is_evicted()) continue;
-    if (!level.has_cold() || !(ahead.wanted || ahead.limited || level.hides_deadline())) continue;
+    const auto at = static_cast<Priority>(number);
+    PriorityLevel& priority = ready_.priority(at);
+    if (is_demanded(at)) priority.end_eviction();
+    if (priority.is_evicted()) continue;
+    if (!priority.has_cold() || !(ahead.wanted || ahead.limited || priority.hides_deadline())) continue;
     left_out |= !ahead.wanted && !ahead.for_dead;
     if (!ahead.wanted && !ahead.for_dead) continue;
     const auto chunk_of = [&](Position position) { return storage_->chunks().find_holding(at, position).value_or(0); };
-    level.read_ahead(requeued_front_bytes(), ahead.wanted ? ahead.bytes : 1, chunk_of, [&](Position chunk) {
+    priority.read_ahead(requeued_front_bytes(), ahead.wanted ? ahead.bytes : 1, chunk_of, [&](Position chunk) {
       loads.push_back({ref_, at, chunk});
     });
     // Lower levels wait until this one is loaded. Only limits may need their messages earlier.
@@ -158,32 +158,33 @@ bool FifoMessages::request_chunks(const ReadAhead& ahead, std::vector<ChunkReque
   return left_out;
 }
 
-std::uint32_t FifoMessages::on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages,
-                                            const Now& now) {
+std::uint32_t FifoMessages::on_chunk_loaded(Priority priority, Position chunk,
+                                            const std::vector<StoredMessage>& messages, const Now& now) {
   if (storage_ == nullptr) return 0;
   const std::vector<Position> lost_dead =
-      dead_ == nullptr ? std::vector<Position>() : dead_->bodies().on_chunk_loaded(level, chunk, messages);
-  for (const Position position : lost_dead) remove_paged(level, position);
+      dead_ == nullptr ? std::vector<Position>() : dead_->bodies().on_chunk_loaded(priority, chunk, messages);
+  for (const Position position : lost_dead) remove_paged(priority, position);
   std::vector<QueuedMessage> loaded;
   loaded.reserve(messages.size());
   for (const StoredMessage& one : messages) {
-    if (storage_->chunks().find_holding(level, one.position) != chunk) continue;
-    loaded.push_back({one.message, one.position, one.redelivered || storage_->was_delivered(level, one.position),
+    if (storage_->chunks().find_holding(priority, one.position) != chunk) continue;
+    loaded.push_back({one.message, one.position, one.redelivered || storage_->was_delivered(priority, one.position),
                       to_instant(one.deadline, now)});
   }
   const std::size_t hot_before = ready_.in_memory().bytes;
   const PriorityLevel::MissingMessages lost =
-      ready_.on_chunk_loaded(level, chunk, storage_->chunks().last_of(level, chunk), std::move(loaded));
+      ready_.on_chunk_loaded(priority, chunk, storage_->chunks().last_of(priority, chunk), std::move(loaded));
   memory_bytes_ += ready_.in_memory().bytes - hot_before;
-  for (const auto& [first, last] : lost.ranges) remove_missing(level, first, last, messages);
+  for (const auto& [first, last] : lost.ranges) remove_missing(priority, first, last, messages);
   return lost.messages + static_cast<std::uint32_t>(lost_dead.size());
 }
 
-void FifoMessages::remove_missing(Level level, Position first, Position last,
+void FifoMessages::remove_missing(Priority priority, Position first, Position last,
                                   const std::vector<StoredMessage>& loaded_messages) {
   for (Position position = first; position <= last; ++position) {
     const bool is_here = std::ranges::binary_search(loaded_messages, position, {}, &StoredMessage::position);
-    if (!is_here && storage_->chunks().find_holding(level, position)) storage_->on_removed(level, position, durable_);
+    if (!is_here && storage_->chunks().find_holding(priority, position))
+      storage_->on_removed(priority, position, durable_);
   }
 }
 

@@ -35,7 +35,7 @@ struct UnackedMessage {
   ConsumerChannel channel;
   // body_bytes and level are set only if the message is paged out.
   std::uint32_t body_bytes = 0;
-  Level level = 0;
+  Priority priority = 0;
 };
 
 // The unacked messages of a queue. Their positions are mostly consecutive, so they are kept in pages of 32 positions:
@@ -179,10 +179,10 @@ std::size_t UnackedMessages::page_out(Position first, Position last, Visit&& vis
       UnackedMessage& delivery = page->at(index);
       QueuedMessage& queued = delivery.queued;
       const bool wanted = queued.position >= first && queued.position <= last;
-      const std::optional<Level> level = wanted ? visit(std::as_const(queued)) : std::nullopt;
-      if (!level) continue;
+      const std::optional<Priority> priority = wanted ? visit(std::as_const(queued)) : std::nullopt;
+      if (!priority) continue;
       page->in_memory &= ~(std::uint32_t{1} << index);
-      delivery.level = *level;
+      delivery.priority = *priority;
       delivery.body_bytes = queued.message->body_bytes();
       bytes += queued.message->footprint_bytes();
       queued.message = MessageRef();

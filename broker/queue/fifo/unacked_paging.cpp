@@ -30,9 +30,9 @@ std::size_t FifoMessages::page_out_unacked(std::size_t bytes_max, std::size_t ch
   return taken;
 }
 
-std::size_t FifoMessages::page_out_requeued(Level at, std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
+std::size_t FifoMessages::page_out_requeued(Priority at, std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                                             std::vector<ChunkWrite>& writes) {
-  const RequeuedMessages* returned = ready_.level(at).requeued();
+  const RequeuedMessages* returned = ready_.priority(at).requeued();
   std::size_t taken = 0;
   if (returned == nullptr) return taken;
   const Position front_end = returned->front_end(requeued_front_bytes());
@@ -51,27 +51,28 @@ std::size_t FifoMessages::page_out_requeued(Level at, std::size_t bytes_max, std
 std::size_t FifoMessages::page_out_range(Position first, Position last, std::size_t chunk_bytes, const Now& now,
                                          std::vector<ChunkWrite>& writes) {
   const ChunkIndex& chunks = storage().chunks();
-  std::vector<std::vector<StoredMessage>> by_level(ready_.level_count());
-  const auto is_stored = [&](Level level, const QueuedMessage& queued) {
-    const std::optional<Position> chunk = chunks.find_holding(level, queued.position);
-    if (!chunk) by_level[level].push_back(to_stored_message(queued, now));
-    return chunk && chunks.is_stored(level, *chunk);
+  std::vector<std::vector<StoredMessage>> by_priority(ready_.level_count());
+  const auto is_stored = [&](Priority priority, const QueuedMessage& queued) {
+    const std::optional<Position> chunk = chunks.find_holding(priority, queued.position);
+    if (!chunk) by_priority[priority].push_back(to_stored_message(queued, now));
+    return chunk && chunks.is_stored(priority, *chunk);
   };
   std::size_t taken = drop_from_memory(first, last, is_stored);
   if (dead_ != nullptr) {
-    std::vector<Position> last_taken(by_level.size());
-    for (std::size_t level = 0; level < by_level.size(); ++level)
-      for (const StoredMessage& one : by_level[level]) last_taken[level] = std::max(last_taken[level], one.position);
+    std::vector<Position> last_taken(by_priority.size());
+    for (std::size_t priority = 0; priority < by_priority.size(); ++priority)
+      for (const StoredMessage& one : by_priority[priority])
+        last_taken[priority] = std::max(last_taken[priority], one.position);
     // A chunk must not span ready messages. There are none before a dead message if a later message was delivered.
     const auto take = [&](const QueuedMessage& queued) {
-      const Level level = level_of(queued);
-      if (queued.position < last_taken[level] && !chunks.find_holding(level, queued.position))
-        by_level[level].push_back(to_stored_message(queued, now));
+      const Priority priority = priority_of(queued);
+      if (queued.position < last_taken[priority] && !chunks.find_holding(priority, queued.position))
+        by_priority[priority].push_back(to_stored_message(queued, now));
     };
     dead_->bodies().for_each(take, first, last);
   }
   const std::size_t before = writes.size();
-  (void)ChunkWriter(ref_.id, storage().chunks(), writes).write(by_level, ~std::size_t{0}, chunk_bytes);
+  (void)ChunkWriter(ref_.id, storage().chunks(), writes).write(by_priority, ~std::size_t{0}, chunk_bytes);
   for (std::size_t i = before; i < writes.size(); ++i) taken += footprint_bytes(writes[i]);
   return taken;
 }
@@ -79,20 +80,20 @@ std::size_t FifoMessages::page_out_range(Position first, Position last, std::siz
 template <class MayLeave>
 std::size_t FifoMessages::drop_from_memory(Position first, Position last, MayLeave&& may_leave) {
   std::size_t taken = unacked_.page_out(first, last, [&](const QueuedMessage& queued) {
-    const Level level = level_of(queued);
-    if (!may_leave(level, queued)) return std::optional<Level>();
+    const Priority priority = priority_of(queued);
+    if (!may_leave(priority, queued)) return std::optional<Priority>();
     // If another owner reads the chunk, only this record shows that the message was delivered.
-    storage().on_delivered(level, queued.position, needs_wal(*queued.message));
-    return std::optional(level);
+    storage().on_delivered(priority, queued.position, needs_wal(*queued.message));
+    return std::optional(priority);
   });
   for (std::size_t number = 0; number < ready_.level_count(); ++number) {
-    const auto level = static_cast<Level>(number);
-    RequeuedMessages* returned = ready_.level(level).requeued();
+    const auto priority = static_cast<Priority>(number);
+    RequeuedMessages* returned = ready_.priority(priority).requeued();
     if (returned == nullptr) continue;
     const Position front_end = returned->front_end(requeued_front_bytes());
     taken += returned->page_out(first, last, [&](const QueuedMessage& queued) {
-      if (!may_leave(level, queued) || queued.position <= front_end) return false;
-      if (queued.redelivered != 0) storage().on_delivered(level, queued.position, needs_wal(*queued.message));
+      if (!may_leave(priority, queued) || queued.position <= front_end) return false;
+      if (queued.redelivered != 0) storage().on_delivered(priority, queued.position, needs_wal(*queued.message));
       return true;
     });
   }
@@ -100,12 +101,12 @@ std::size_t FifoMessages::drop_from_memory(Position first, Position last, MayLea
   return taken;
 }
 
-void FifoMessages::drop_stored(Level level, Position chunk) {
+void FifoMessages::drop_stored(Priority priority, Position chunk) {
   const ChunkIndex& chunks = storage_->chunks();
-  const Position last = chunks.last_of(level, chunk);
+  const Position last = chunks.last_of(priority, chunk);
   if (last == 0) return;
-  (void)drop_from_memory(chunk, last, [&](Level at, const QueuedMessage& queued) {
-    return at == level && chunks.find_holding(level, queued.position) == chunk;
+  (void)drop_from_memory(chunk, last, [&](Priority at, const QueuedMessage& queued) {
+    return at == priority && chunks.find_holding(priority, queued.position) == chunk;
   });
 }
 

@@ -23,8 +23,8 @@ constexpr Instant kProposeAgain_ms = 1000;
 // hand-over that ends too early lets the new partition overtake that message.
 bool has_ready_below(const ReadyMessages& ready, Position fence) {
   for (std::size_t number = 0; number < ready.level_count(); ++number) {
-    const PriorityLevel& level = ready.level(static_cast<Level>(number));
-    if (!level.empty() && (!level.available() || level.head().position < fence)) return true;
+    const PriorityLevel& priority = ready.priority(static_cast<Priority>(number));
+    if (!priority.empty() && (!priority.available() || priority.head().position < fence)) return true;
   }
   return false;
 }

@@ -10,9 +10,9 @@ namespace warren::broker {
 namespace {
 
 // Returns the position of the first message, or a lower bound if it is paged out. Requires: the level is not empty.
-Position head_position(const PriorityLevel& level) {
-  if (level.requeued() != nullptr) return level.requeued()->head().queued.position;
-  return level.available() ? Position{level.head().position} : level.cold().front().first;
+Position head_position(const PriorityLevel& priority) {
+  if (priority.requeued() != nullptr) return priority.requeued()->head().queued.position;
+  return priority.available() ? Position{priority.head().position} : priority.cold().front().first;
 }
 
 }  // namespace
@@ -22,19 +22,19 @@ void Takeover::collect() {
   // would come.
   is_collected_ |= !messages_.is_mirrored();
   is_reading_ = false;
-  for (std::size_t level = 0; !is_collected_ && level < messages_.levels(); ++level)
-    is_reading_ |= !collect_level(static_cast<Level>(level));
+  for (std::size_t priority = 0; !is_collected_ && priority < messages_.levels(); ++priority)
+    is_reading_ |= !collect_level(static_cast<Priority>(priority));
   is_collected_ = !is_reading_;
 }
 
 // The messages of a level are delivered in order, so the first one that was not ends the search.
-bool Takeover::collect_level(Level level) {
-  const PriorityLevel& ready = messages_.ready().level(level);
+bool Takeover::collect_level(Priority priority) {
+  const PriorityLevel& ready = messages_.ready().priority(priority);
   for (; !ready.empty() && collected_ < kMessagesMax; ++collected_) {
     const Position head = head_position(ready);
-    if (!messages_.was_delivered(level, head) || epoch_of(head) >= messages_.ref().epoch) break;
+    if (!messages_.was_delivered(priority, head) || epoch_of(head) >= messages_.ref().epoch) break;
     if (!ready.available()) return false;
-    unclaimed_.add({messages_.ready().pop(level), {}, {}});
+    unclaimed_.add({messages_.ready().pop(priority), {}, {}});
   }
   return true;
 }
@@ -45,7 +45,7 @@ std::size_t Takeover::assign(std::span<const PositionRange> ranges, const Consum
   for (const PositionRange& range : ranges)
     unclaimed_.take(range.first, range.last, [&](UnackedMessage&& message) { taken.push_back(std::move(message)); });
   for (UnackedMessage& message : taken)
-    messages_.unacked().add({std::move(message.queued), handle, channel, message.body_bytes, message.level});
+    messages_.unacked().add({std::move(message.queued), handle, channel, message.body_bytes, message.priority});
   return taken.size();
 }
 

@@ -67,7 +67,7 @@ class Takeover {
 
  private:
   // Does the work of collect() for one priority level. Returns false if it must wait for a chunk to be read.
-  bool collect_level(Level level);
+  bool collect_level(Priority priority);
   // Assigns the unclaimed messages in `ranges` to the channel, as unacked, and returns their number.
   std::size_t assign(std::span<const PositionRange> ranges, const ConsumerChannel& channel, ConsumerHandle handle);
 

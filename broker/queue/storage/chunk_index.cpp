@@ -19,8 +19,8 @@ void ChunkIndex::put(const ChunkWrite& write) {
     if (!stored.message->traits().persistent) chunk.transient.set(stored.position - first, span);
   }
   // A removed chunk that began here is not erased from the store yet. The new one overwrites it and must not be erased.
-  std::erase(erased_, ChunkStart{write.key.level, first});
-  const bool added = chunks_.emplace(ChunkStart{write.key.level, first}, std::move(chunk)).second;
+  std::erase(erased_, ChunkStart{write.key.priority, first});
+  const bool added = chunks_.emplace(ChunkStart{write.key.priority, first}, std::move(chunk)).second;
   WARREN_CHECK(added, "a chunk is written once");
 }
 
@@ -35,80 +35,80 @@ void ChunkIndex::put(const ChunkMeta& meta) {
   chunk.removed.assign(meta.removed);
   for (Position position = meta.key.first; position <= meta.last; ++position)
     chunk.live += !chunk.removed.test(position - meta.key.first);
-  const ChunkStart start{meta.key.level, meta.key.first};
+  const ChunkStart start{meta.key.priority, meta.key.first};
   if (chunk.live == 0)
     erased_.push_back(start);
   else
     chunks_.emplace(start, std::move(chunk));
 }
 
-void ChunkIndex::mark_stored(Level level, Position first) {
-  const auto found = chunks_.find(ChunkStart{level, first});
+void ChunkIndex::mark_stored(Priority priority, Position first) {
+  const auto found = chunks_.find(ChunkStart{priority, first});
   if (found != chunks_.end()) found->second.stored = true;
 }
 
-bool ChunkIndex::is_stored(Level level, Position first) const {
-  const auto found = chunks_.find(ChunkStart{level, first});
+bool ChunkIndex::is_stored(Priority priority, Position first) const {
+  const auto found = chunks_.find(ChunkStart{priority, first});
   return found != chunks_.end() && found->second.stored;
 }
 
-ChunkIndex::Chunks::iterator ChunkIndex::find(Level level, Position position) {
+ChunkIndex::Chunks::iterator ChunkIndex::find(Priority priority, Position position) {
   if (last_used_) {
     const auto& [start, chunk] = **last_used_;
-    if (start.first == level && position >= start.second && position <= chunk.last) return *last_used_;
+    if (start.first == priority && position >= start.second && position <= chunk.last) return *last_used_;
   }
-  auto after = chunks_.upper_bound(ChunkStart{level, position});
+  auto after = chunks_.upper_bound(ChunkStart{priority, position});
   if (after == chunks_.begin()) return chunks_.end();
   const auto found = std::prev(after);
-  if (found->first.first != level || position > found->second.last) return chunks_.end();
+  if (found->first.first != priority || position > found->second.last) return chunks_.end();
   last_used_ = found;
   return found;
 }
 
-std::optional<Position> ChunkIndex::find_holding(Level level, Position position) const {
-  const auto found = const_cast<ChunkIndex*>(this)->find(level, position);
+std::optional<Position> ChunkIndex::find_holding(Priority priority, Position position) const {
+  const auto found = const_cast<ChunkIndex*>(this)->find(priority, position);
   if (found == chunks_.end() || found->second.removed.test(position - found->first.second)) return std::nullopt;
   return found->first.second;
 }
 
-std::optional<Position> ChunkIndex::find_spanning(Level level, Position position) const {
-  const auto found = const_cast<ChunkIndex*>(this)->find(level, position);
+std::optional<Position> ChunkIndex::find_spanning(Priority priority, Position position) const {
+  const auto found = const_cast<ChunkIndex*>(this)->find(priority, position);
   return found == chunks_.end() ? std::nullopt : std::optional(found->first.second);
 }
 
-Position ChunkIndex::last_of(Level level, Position first) const {
-  const auto found = chunks_.find(ChunkStart{level, first});
+Position ChunkIndex::last_of(Priority priority, Position first) const {
+  const auto found = chunks_.find(ChunkStart{priority, first});
   return found == chunks_.end() ? 0 : found->second.last;
 }
 
-std::uint32_t ChunkIndex::live_count(Level level, Position first) const {
-  const auto found = chunks_.find(ChunkStart{level, first});
+std::uint32_t ChunkIndex::live_count(Priority priority, Position first) const {
+  const auto found = chunks_.find(ChunkStart{priority, first});
   return found == chunks_.end() ? 0 : found->second.live;
 }
 
-std::uint32_t ChunkIndex::live_count(Level level, Position first, Position from, Position to) const {
-  const auto found = chunks_.find(ChunkStart{level, first});
+std::uint32_t ChunkIndex::live_count(Priority priority, Position first, Position from, Position to) const {
+  const auto found = chunks_.find(ChunkStart{priority, first});
   if (found == chunks_.end()) return 0;
   std::uint32_t live = 0;
   for (Position position = from; position <= to; ++position) live += !found->second.removed.test(position - first);
   return live;
 }
 
-Position ChunkIndex::first_live(Level level, Position from) const {
-  const auto found = const_cast<ChunkIndex*>(this)->find(level, from);
+Position ChunkIndex::first_live(Priority priority, Position from) const {
+  const auto found = const_cast<ChunkIndex*>(this)->find(priority, from);
   for (Position position = from; found != chunks_.end() && position <= found->second.last; ++position)
     if (!found->second.removed.test(position - found->first.second)) return position;
   return from;
 }
 
-std::optional<Position> ChunkIndex::next_first(Level level, Position position) const {
-  const auto after = chunks_.upper_bound(ChunkStart{level, position});
-  if (after == chunks_.end() || after->first.first != level) return std::nullopt;
+std::optional<Position> ChunkIndex::next_first(Priority priority, Position position) const {
+  const auto after = chunks_.upper_bound(ChunkStart{priority, position});
+  if (after == chunks_.end() || after->first.first != priority) return std::nullopt;
   return after->first.second;
 }
 
-void ChunkIndex::mark_removed(Level level, Position position) {
-  const auto found = find(level, position);
+void ChunkIndex::mark_removed(Priority priority, Position position) {
+  const auto found = find(priority, position);
   if (found != chunks_.end()) remove_from(found, position);
 }
 
@@ -134,7 +134,7 @@ void ChunkIndex::clear() {
 }
 
 ChunkMeta ChunkIndex::meta(const ChunkKey& key) const {
-  const auto found = chunks_.find(ChunkStart{key.level, key.first});
+  const auto found = chunks_.find(ChunkStart{key.priority, key.first});
   WARREN_CHECK(found != chunks_.end(), "chunk metadata is requested only for an existing chunk");
   const Chunk& chunk = found->second;
   ChunkMeta meta{key, chunk.last, chunk.messages, chunk.body_bytes, chunk.earliest_deadline, chunk.removed.words()};

@@ -56,34 +56,34 @@ class ChunkIndex {
   void put(const ChunkMeta& meta);
 
   // Records that the store has written the chunk. Does nothing if the chunk was erased in the meantime.
-  void mark_stored(Level level, Position first);
-  bool is_stored(Level level, Position first) const;
+  void mark_stored(Priority priority, Position first);
+  bool is_stored(Priority priority, Position first) const;
 
   // Returns the first position of the chunk that contains this message, or nullopt if no chunk does or it was removed.
-  std::optional<Position> find_holding(Level level, Position position) const;
+  std::optional<Position> find_holding(Priority priority, Position position) const;
   // Returns the first position of the chunk whose bounds include this position, even if the message is not in it.
-  std::optional<Position> find_spanning(Level level, Position position) const;
+  std::optional<Position> find_spanning(Priority priority, Position position) const;
   // Returns the last position of a chunk, or 0 if the chunk does not exist.
-  Position last_of(Level level, Position first) const;
+  Position last_of(Priority priority, Position first) const;
   // Returns the number of messages left in a chunk, or 0 if the chunk does not exist.
-  std::uint32_t live_count(Level level, Position first) const;
+  std::uint32_t live_count(Priority priority, Position first) const;
   // Returns the number of messages left at positions from..to in a chunk. Requires: the chunk spans these positions.
-  std::uint32_t live_count(Level level, Position first, Position from, Position to) const;
+  std::uint32_t live_count(Priority priority, Position first, Position from, Position to) const;
   // Returns the position of the first remaining message at or after `from`, within the chunk that spans `from`. Returns
   // `from` if there is no such message.
-  Position first_live(Level level, Position from) const;
+  Position first_live(Priority priority, Position from) const;
   // Returns the first position of the next chunk of the level that begins above this position.
-  std::optional<Position> next_first(Level level, Position position) const;
+  std::optional<Position> next_first(Priority priority, Position position) const;
 
   // Removes a message from its chunk. Does nothing if it is in none.
-  void mark_removed(Level level, Position position);
+  void mark_removed(Priority priority, Position position);
   // Removes all messages at first..last from their chunks and calls on_removed(position) for each.
   template <class OnRemoved>
-  void remove_range(Level level, Position first, Position last, OnRemoved&& on_removed);
+  void remove_range(Priority priority, Position first, Position last, OnRemoved&& on_removed);
   // Records that no message remaining in the chunk has a deadline before `deadline`. Requires: the chunk is in the
   // index.
-  void set_earliest_deadline(Level level, Position first, WallMs deadline) {
-    find(level, first)->second.earliest_deadline = deadline;
+  void set_earliest_deadline(Priority priority, Position first, WallMs deadline) {
+    find(priority, first)->second.earliest_deadline = deadline;
   }
   // Erases all chunks.
   void clear();
@@ -110,7 +110,7 @@ class ChunkIndex {
   }
   // Returns the first chunk at or after `start` for which wanted(level, first position, chunk) is true.
   template <class Wanted>
-  std::optional<std::pair<Level, Position>> find_from(std::pair<Level, Position> start, Wanted&& wanted) const {
+  std::optional<std::pair<Priority, Position>> find_from(std::pair<Priority, Position> start, Wanted&& wanted) const {
     for (auto at = chunks_.lower_bound(start); at != chunks_.end(); ++at)
       if (wanted(at->first.first, at->first.second, at->second)) return at->first;
     return std::nullopt;
@@ -118,10 +118,10 @@ class ChunkIndex {
   std::size_t heap_bytes() const { return chunks_.size() * (sizeof(Chunk) + 64); }
 
  private:
-  using ChunkStart = std::pair<Level, Position>;
+  using ChunkStart = std::pair<Priority, Position>;
   using Chunks = std::map<ChunkStart, Chunk>;
 
-  Chunks::iterator find(Level level, Position position);
+  Chunks::iterator find(Priority priority, Position position);
   // Removes a message from a chunk. Returns false if it was the last one: the chunk is then erased, and the iterator is
   // invalid.
   bool remove_from(Chunks::iterator chunk, Position position);
@@ -132,10 +132,10 @@ class ChunkIndex {
 };
 
 template <class OnRemoved>
-void ChunkIndex::remove_range(Level level, Position first, Position last, OnRemoved&& on_removed) {
-  auto at = chunks_.upper_bound(ChunkStart{level, first});
-  if (at != chunks_.begin() && std::prev(at)->first.first == level) --at;
-  while (at != chunks_.end() && at->first.first == level && at->first.second <= last) {
+void ChunkIndex::remove_range(Priority priority, Position first, Position last, OnRemoved&& on_removed) {
+  auto at = chunks_.upper_bound(ChunkStart{priority, first});
+  if (at != chunks_.begin() && std::prev(at)->first.first == priority) --at;
+  while (at != chunks_.end() && at->first.first == priority && at->first.second <= last) {
     const auto chunk = at++;
     const Position begin = chunk->first.second;
     const Position to = std::min(last, chunk->second.last);

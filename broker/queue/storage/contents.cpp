@@ -8,11 +8,11 @@ namespace warren::broker {
 namespace {
 
 // Returns whether a chunk of the level that is not `gone` spans the position.
-bool spanned(const std::vector<ChunkMeta>& chunks, Level level, Position position) {
-  const auto after = std::ranges::upper_bound(chunks, std::pair(level, position), {}, [](const ChunkMeta& meta) {
-    return std::pair(meta.key.level, meta.key.first);
+bool spanned(const std::vector<ChunkMeta>& chunks, Priority priority, Position position) {
+  const auto after = std::ranges::upper_bound(chunks, std::pair(priority, position), {}, [](const ChunkMeta& meta) {
+    return std::pair(meta.key.priority, meta.key.first);
   });
-  return after != chunks.begin() && std::prev(after)->key.level == level && position <= std::prev(after)->last &&
+  return after != chunks.begin() && std::prev(after)->key.priority == priority && position <= std::prev(after)->last &&
          !std::prev(after)->gone;
 }
 
@@ -36,7 +36,7 @@ QueueContents load_contents(RecoveredQueue recovered, std::size_t levels, const 
   if (recovered.meta.offsets) storage.track_offsets() = *std::move(recovered.meta.offsets);
   for (const ChunkMeta& meta : recovered.chunks) {
     // The number of levels of a queue never changes, so a chunk of a higher level belongs to an earlier queue.
-    if (meta.key.level < levels) storage.chunks().put(meta);
+    if (meta.key.priority < levels) storage.chunks().put(meta);
   }
   // A mirror may have stored the count of a message that was removed before it arrived.
   const Position oldest =
@@ -50,10 +50,10 @@ QueueContents load_contents(RecoveredQueue recovered, std::size_t levels, const 
   if (!recovered.keys.keys.empty()) storage.track_keys(true).add(recovered.keys.keys);
   contents.messages.reserve(recovered.messages.size());
   for (const StoredMessage& one : recovered.messages) {
-    const Level level = level_of(*one.message, levels);
+    const Priority priority = priority_of(*one.message, levels);
     // The message was removed from this chunk, but the WAL lost the record of that with its tail.
-    if (spanned(recovered.chunks, level, one.position)) continue;
-    const bool redelivered = one.redelivered || storage.was_delivered(level, one.position);
+    if (spanned(recovered.chunks, priority, one.position)) continue;
+    const bool redelivered = one.redelivered || storage.was_delivered(priority, one.position);
     contents.messages.push_back(
         {one.message, one.position, redelivered, to_instant(one.deadline, storage.stored_time(now))});
   }
@@ -65,8 +65,8 @@ void mark_redelivered(QueueContents& contents, std::size_t levels, Epoch last) {
   if (end <= 1) return;
   for (QueuedMessage& queued : contents.messages)
     if (queued.position < end) queued.redelivered = 1;
-  for (std::size_t level = 0; level < levels && contents.storage != nullptr; ++level)
-    contents.storage->on_delivered(static_cast<Level>(level), end - 1, false);
+  for (std::size_t priority = 0; priority < levels && contents.storage != nullptr; ++priority)
+    contents.storage->on_delivered(static_cast<Priority>(priority), end - 1, false);
 }
 
 // If the other side of a split brain wins, it removes the messages of contested epochs that it has never received.
@@ -76,7 +76,7 @@ void check_keys(QueueContents& contents, Epoch last_split_epoch) {
   if (keys == nullptr || keys->empty()) return;
   std::vector<PositionRange> ranges;
   append_live_positions(
-      contents.storage->chunks(), [](Level, Position) { return true; }, ranges);
+      contents.storage->chunks(), [](Priority, Position) { return true; }, ranges);
   for (const QueuedMessage& queued : contents.messages) append_position(queued.position, ranges);
   const PositionSet messages = PositionSet::from_ranges(std::move(ranges));
   keys->keep_only_for(messages);
@@ -87,12 +87,12 @@ void check_keys(QueueContents& contents, Epoch last_split_epoch) {
   for (const PositionRange& range : doubtful.ranges()) keys->forget(range);
 }
 
-std::size_t write_chunk(ChunkIndex& chunks, const ChunkKey& level, std::vector<StoredMessage>& messages, std::size_t at,
-                        std::size_t chunk_bytes, std::vector<ChunkWrite>& writes) {
+std::size_t write_chunk(ChunkIndex& chunks, const ChunkKey& priority, std::vector<StoredMessage>& messages,
+                        std::size_t at, std::size_t chunk_bytes, std::vector<ChunkWrite>& writes) {
   const Position first = messages[at].position;
   const Position border =
-      std::min(chunks.next_first(level.level, first).value_or(kChunkSpanMax + first), kChunkSpanMax + first);
-  ChunkWrite write{{level.queue, level.level, first}, {}};
+      std::min(chunks.next_first(priority.priority, first).value_or(kChunkSpanMax + first), kChunkSpanMax + first);
+  ChunkWrite write{{priority.queue, priority.priority, first}, {}};
   std::size_t bytes = 0;
   for (std::size_t i = at; i < messages.size() && messages[i].position < border && bytes < chunk_bytes; ++i) {
     bytes += messages[i].message->footprint_bytes();

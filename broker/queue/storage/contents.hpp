@@ -37,8 +37,8 @@ constexpr Epoch epoch_of(Position position) { return Epoch(position == 0 ? 0 : (
 inline constexpr Position kChunkSpanMax = 1 << 16;
 
 // Returns the priority level of a message in a queue that has `levels` priority levels.
-inline Level level_of(const Message& message, std::size_t levels) {
-  return static_cast<Level>(std::min<std::size_t>(message.traits().priority, levels - 1));
+inline Priority priority_of(const Message& message, std::size_t levels) {
+  return static_cast<Priority>(std::min<std::size_t>(message.traits().priority, levels - 1));
 }
 
 // Converts a queued message to the form in which chunks store it, with a wall-clock deadline.
@@ -71,13 +71,13 @@ void append_live_positions(const ChunkIndex& chunks, const Wanted& wanted, std::
 
 // Creates one chunk that starts at messages[at], holds about chunk_bytes and spans at most kChunkSpanMax positions.
 // Returns the number of messages taken. Requires: no existing chunk of the level spans the position of messages[at].
-std::size_t write_chunk(ChunkIndex& chunks, const ChunkKey& level, std::vector<StoredMessage>& messages, std::size_t at,
-                        std::size_t chunk_bytes, std::vector<ChunkWrite>& writes);
+std::size_t write_chunk(ChunkIndex& chunks, const ChunkKey& priority, std::vector<StoredMessage>& messages,
+                        std::size_t at, std::size_t chunk_bytes, std::vector<ChunkWrite>& writes);
 
 template <class Wanted>
 void append_live_positions(const ChunkIndex& chunks, const Wanted& wanted, std::vector<PositionRange>& ranges) {
-  chunks.for_each([&](Level level, Position first, const ChunkIndex::Chunk& chunk) {
-    if (!wanted(level, first)) return;
+  chunks.for_each([&](Priority priority, Position first, const ChunkIndex::Chunk& chunk) {
+    if (!wanted(priority, first)) return;
     const Position step = chunk.live == chunk.last - first + 1 ? chunk.live : 1;
     for (Position position = first; position <= chunk.last; position += step) {
       if (chunk.removed.test(position - first)) continue;

@@ -17,11 +17,11 @@ inline void take_overlapping(std::vector<ChunkKey>& waiting, const std::vector<C
   if (waiting.empty() || writes.empty()) return;
   std::map<ChunkKey, Position> first_by_last;
   for (const ChunkWrite& write : writes)
-    first_by_last[{write.key.queue, write.key.level, write.messages.back().position}] = write.key.first;
+    first_by_last[{write.key.queue, write.key.priority, write.messages.back().position}] = write.key.first;
   std::erase_if(waiting, [&](const ChunkKey& key) {
     const auto written = first_by_last.lower_bound(key);
     const bool overlaps = written != first_by_last.end() && written->first.queue == key.queue &&
-                          written->first.level == key.level && written->second < key.first + kChunkSpanMax;
+                          written->first.priority == key.priority && written->second < key.first + kChunkSpanMax;
     if (overlaps) erases.push_back(key);
     return overlaps;
   });

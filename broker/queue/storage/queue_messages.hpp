@@ -84,7 +84,7 @@ class QueueMessages {
   virtual bool flush_to_chunks(Position first, Position last, std::size_t bytes_max, std::size_t chunk_bytes,
                                const Now& now, std::vector<ChunkWrite>& writes) = 0;
   // Called when the store has written a chunk, so that the chunk's messages can be dropped from memory.
-  virtual void on_chunk_written(Level level, Position chunk) = 0;
+  virtual void on_chunk_written(Priority priority, Position chunk) = 0;
   // Appends to `changed` the metadata of each chunk whose message removals are not in the store yet, and to `erased`
   // the keys of the chunks that the store must erase.
   virtual void take_changed_chunks(std::vector<ChunkMeta>& changed, std::vector<ChunkKey>& erased) = 0;

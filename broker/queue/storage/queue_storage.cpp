@@ -10,12 +10,12 @@ constexpr std::size_t kRemovedRunsKept = 64;
 
 }  // namespace
 
-void QueueStorage::on_delivered(Level level, Position position, bool in_wal) {
-  if (delivered_.size() <= level) delivered_.resize(std::size_t{level} + 1);
-  if (delivered_[level] >= position) return;
-  delivered_[level] = position;
-  const auto mark = [level](std::vector<Level>& levels) {
-    if (std::find(levels.begin(), levels.end(), level) == levels.end()) levels.push_back(level);
+void QueueStorage::on_delivered(Priority priority, Position position, bool in_wal) {
+  if (delivered_.size() <= priority) delivered_.resize(std::size_t{priority} + 1);
+  if (delivered_[priority] >= position) return;
+  delivered_[priority] = position;
+  const auto mark = [priority](std::vector<Priority>& levels) {
+    if (std::find(levels.begin(), levels.end(), priority) == levels.end()) levels.push_back(priority);
   };
   if (in_wal) mark(newly_delivered_);
   if (mirrored_) mark(delivered_for_mirrors_);
@@ -54,13 +54,14 @@ void QueueStorage::flush(QueueId queue, WalRecordWriter& wal, WalRecordWriter* r
     for (const CountRun& run : std::exchange(counted_->for_mirrors, {}))
       if (replication != nullptr) replication->delivery_count(queue, run);
   }
-  for (const Level level : newly_delivered_) wal.delivered(queue, level, delivered_[level]);
+  for (const Priority priority : newly_delivered_) wal.delivered(queue, priority, delivered_[priority]);
   newly_delivered_.clear();
   for (const Run& run : removed_) wal.removed(queue, run.first, run.last);
   removed_.clear();
   if (removed_.capacity() > kRemovedRunsKept) removed_ = std::vector<Run>();
   if (replication != nullptr) {
-    for (const Level level : delivered_for_mirrors_) replication->delivered(queue, level, delivered_[level]);
+    for (const Priority priority : delivered_for_mirrors_)
+      replication->delivered(queue, priority, delivered_[priority]);
     for (const Run& run : removed_for_mirrors_) replication->removed(queue, run.first, run.last);
     if (senders_ != nullptr && senders_->take_changed()) replication->senders(queue, *senders_);
     if (have_consumer_nodes_changed_) replication->consumer_nodes(queue, consumer_nodes_);

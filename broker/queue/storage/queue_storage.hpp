@@ -20,22 +20,22 @@ namespace warren::broker {
 class QueueStorage {
  public:
   // Records that a message was permanently removed from the queue. `in_wal`: the WAL contains its enqueue record.
-  void on_removed(Level level, Position position, bool in_wal) {
-    if (!chunks_.empty()) chunks_.mark_removed(level, position);
+  void on_removed(Priority priority, Position position, bool in_wal) {
+    if (!chunks_.empty()) chunks_.mark_removed(priority, position);
     record_removed(position, position, in_wal);
   }
   // Records that the messages at all positions first..last were permanently removed from the queue.
-  void on_run_removed(Level level, Position first, Position last, bool in_wal) {
-    chunks_.remove_range(level, first, last, [](Position) {});
+  void on_run_removed(Priority priority, Position first, Position last, bool in_wal) {
+    chunks_.remove_range(priority, first, last, [](Position) {});
     record_removed(first, last, in_wal);
   }
   // Records that all messages of one priority level in the paged-out range first..last were permanently removed.
-  void on_range_removed(Level level, Position first, Position last, bool in_wal) {
+  void on_range_removed(Priority priority, Position first, Position last, bool in_wal) {
     // Record each position separately, because the positions in between may belong to other levels.
-    chunks_.remove_range(level, first, last, [&](Position position) { record_removed(position, position, in_wal); });
+    chunks_.remove_range(priority, first, last, [&](Position position) { record_removed(position, position, in_wal); });
   }
   // Records that a message was delivered. `in_wal`: the delivery must be recorded in the WAL too.
-  void on_delivered(Level level, Position position, bool in_wal = true);
+  void on_delivered(Priority priority, Position position, bool in_wal = true);
   // Writes an arrival time mark to the WAL, unless it is already written. Must precede the enqueue record of each new
   // message. Marks that cover only transient messages therefore never reach the WAL.
   void record_arrival(QueueId queue, ArrivalTimes::Mark mark, WalRecordWriter& wal) {
@@ -58,11 +58,11 @@ class QueueStorage {
   ChunkIndex& chunks() { return chunks_; }
   const ChunkIndex& chunks() const { return chunks_; }
   // Whether this message or a later one of its level was delivered.
-  bool was_delivered(Level level, Position position) const {
-    return level < delivered_.size() && position <= delivered_[level];
+  bool was_delivered(Priority priority, Position position) const {
+    return priority < delivered_.size() && position <= delivered_[priority];
   }
   // Zero: none.
-  Position last_delivered(Level level) const { return level < delivered_.size() ? delivered_[level] : 0; }
+  Position last_delivered(Priority priority) const { return priority < delivered_.size() ? delivered_[priority] : 0; }
   void restore_delivered(std::vector<Position> marks) { delivered_ = std::move(marks); }
   // The current time on the clock that the queue's deadlines use on disk. See QueueMessages::stored_time().
   Now stored_time(const Now& now) const { return clock_ == nullptr ? now : clock_->at(now.instant_ms); }
@@ -140,9 +140,9 @@ class QueueStorage {
   Position recorded_arrival_ = 0;  // position of the last arrival mark that was written to the WAL
   std::unique_ptr<Counted> counted_;
   std::vector<Run> removed_;
-  std::vector<Position> delivered_;     // the highest delivered position of each priority level
-  std::vector<Level> newly_delivered_;  // levels whose delivered position is not in the WAL yet
-  std::vector<Level> delivered_for_mirrors_;
+  std::vector<Position> delivered_;        // the highest delivered position of each priority level
+  std::vector<Priority> newly_delivered_;  // levels whose delivered position is not in the WAL yet
+  std::vector<Priority> delivered_for_mirrors_;
   std::vector<Run> removed_for_mirrors_;
   std::unique_ptr<OffsetMap> offsets_;
   std::unique_ptr<SenderTable> senders_;

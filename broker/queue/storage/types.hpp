@@ -21,7 +21,7 @@
 namespace warren::broker {
 
 // The priority of a message in its queue. Each level has its own order.
-using Level = std::uint8_t;
+using Priority = std::uint8_t;
 
 // A message as the store and the WAL keep it.
 struct StoredMessage {
@@ -37,7 +37,7 @@ struct StoredMessage {
 // record. Chunks of the same level never overlap.
 struct ChunkKey {
   QueueId queue;
-  Level level = 0;
+  Priority priority = 0;
   Position first = 0;
   friend constexpr auto operator<=>(const ChunkKey&, const ChunkKey&) = default;
 };
@@ -96,7 +96,7 @@ using ChunkPurpose = std::variant<ForQueue, ForCatchUp, ForDigest, ForReplay, Fo
 // A request to read a chunk from the store.
 struct ChunkRequest {
   QueueRef queue;
-  Level level = 0;
+  Priority priority = 0;
   Position first = 0;
   ChunkPurpose purpose = ForQueue{};
   std::shared_ptr<const MessageFilter> filter = {};  // only matching messages are returned; null: all

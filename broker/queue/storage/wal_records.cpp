@@ -231,10 +231,10 @@ void WalRecordWriter::removed_below(QueueId queue, Position end, const PositionS
   for (const PositionRange& range : positions.ranges()) removed(queue, range.first, range.last);
 }
 
-void WalRecordWriter::delivered(QueueId queue, Level level, Position up_to) {
+void WalRecordWriter::delivered(QueueId queue, Priority priority, Position up_to) {
   select_queue(queue, 0);
   tag(RecordTag::delivered);
-  *out().extend(1) = static_cast<char>(level);
+  *out().extend(1) = static_cast<char>(priority);
   append_varint(out(), up_to);
 }
 
@@ -246,12 +246,12 @@ void WalRecordWriter::delivery_count(QueueId queue, const CountRun& run) {
   append_varint(out(), run.last - run.first);
 }
 
-void WalRecordWriter::chunk_dropped(QueueId queue, Level level, Position first, Position last) {
+void WalRecordWriter::chunk_dropped(QueueId queue, Priority priority, Position first, Position last) {
   WARREN_CHECK(first <= last, "a chunk is not empty");
   select_queue(queue, 0);
   must_precede_store_ = true;
   tag(RecordTag::chunk_dropped);
-  *out().extend(1) = static_cast<char>(level);
+  *out().extend(1) = static_cast<char>(priority);
   append_varint(out(), first);
   append_varint(out(), last - first);
 }
@@ -323,7 +323,7 @@ bool WalRecordReader::read_one(RecordTag tag, std::size_t at) {
     case RecordTag::enqueue_same: return read_enqueue_same(at);
     case RecordTag::enqueue_same_body: return read_enqueue_same_body(at);
     case RecordTag::enqueue_earlier: return read_enqueue_earlier(at);
-    case RecordTag::chunk_dropped: record_.level = reader_.octet(); return read_range();
+    case RecordTag::chunk_dropped: record_.priority = reader_.octet(); return read_range();
     case RecordTag::delivery_count: record_.count = static_cast<std::uint32_t>(reader_.varint()); return read_range();
     case RecordTag::keys_forgotten:
     case RecordTag::removed: return read_range();
@@ -331,7 +331,7 @@ bool WalRecordReader::read_one(RecordTag tag, std::size_t at) {
       record_.first = record_.last = reader_.varint();
       return static_cast<bool>(record_.queue);
     case RecordTag::delivered:
-      record_.level = reader_.octet();
+      record_.priority = reader_.octet();
       record_.first = record_.last = reader_.varint();
       return static_cast<bool>(record_.queue);
     case RecordTag::clock: record_.clock = read_reading(reader_); return static_cast<bool>(record_.queue);

@@ -197,11 +197,11 @@ class WalRecordWriter {
   void removed(QueueId queue, Position first, Position last);
   // Writes `removed` records for all positions below `end` that are not in `kept`.
   void removed_below(QueueId queue, Position end, const PositionSet& kept);
-  void delivered(QueueId queue, Level level, Position up_to);
+  void delivered(QueueId queue, Priority priority, Position up_to);
   void delivery_count(QueueId queue, const CountRun& run);
   // Writes a record that invalidates the chunk with these bounds. Requires: the same batch enqueues again each message
   // of the level at first..last that stays in the queue.
-  void chunk_dropped(QueueId queue, Level level, Position first, Position last);
+  void chunk_dropped(QueueId queue, Priority priority, Position first, Position last);
   void clock(QueueId queue, ClockReading reading);
   void version(QueueId queue, const ReplicaState& state);
   void definition(std::string_view key, std::string_view value, bool erased);
@@ -292,7 +292,7 @@ struct WalRecord {
   Position first = 0;
   Position last = 0;
   std::uint32_t count = 0;  // set in delivery_count records
-  Level level = 0;
+  Priority priority = 0;
   WallMs deadline = kNever;
   ClockReading clock;
   ReplicaState replica;           // set in stamp records

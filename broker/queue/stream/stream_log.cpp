@@ -203,20 +203,20 @@ bool StreamLog::flush_to_chunks(Position first, Position last, std::size_t bytes
   return at >= end;
 }
 
-void StreamLog::on_chunk_written(Level level, Position chunk) {
-  if (chunks()->live_count(level, chunk) == 0 || chunks()->is_stored(level, chunk)) return;
-  const Position end = chunks()->last_of(level, chunk) + 1;
+void StreamLog::on_chunk_written(Priority priority, Position chunk) {
+  if (chunks()->live_count(priority, chunk) == 0 || chunks()->is_stored(priority, chunk)) return;
+  const Position end = chunks()->last_of(priority, chunk) + 1;
   // Readers at the end need these messages next: a direct write is committed only after this call.
   if (cache_ != nullptr) {
     std::vector<StoredMessage> messages;
-    messages.reserve(chunks()->live_count(level, chunk));
+    messages.reserve(chunks()->live_count(priority, chunk));
     for (std::size_t at = index_of(chunk), behind = index_of(end); at < behind; ++at)
       messages.push_back(to_stored_message(in_memory_[at], cache_clock_));
     cache_->put(ref_.id, chunk, std::move(messages));
   }
   body_bytes_ -= sum_body_bytes(chunk, end);
   drop_from_memory(chunk, end);
-  storage_->chunks().mark_stored(level, chunk);
+  storage_->chunks().mark_stored(priority, chunk);
   body_bytes_ += sum_body_bytes(chunk, end);
 }
 

@@ -103,7 +103,7 @@ class StreamLog final : public QueueMessages {
   std::size_t page_out_unacked(std::size_t, std::size_t, const Now&, std::vector<ChunkWrite>&) override { return 0; }
   bool flush_to_chunks(Position first, Position last, std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                        std::vector<ChunkWrite>& writes) override;
-  void on_chunk_written(Level level, Position chunk) override;
+  void on_chunk_written(Priority priority, Position chunk) override;
   void take_changed_chunks(std::vector<ChunkMeta>& changed, std::vector<ChunkKey>& erased) override;
 
  private:
@@ -139,14 +139,14 @@ bool StreamLog::visit(Position from, Position end, Function&& visit) const {
       continues = visit(LogPiece{{position, position}, &in_memory_[at], nullptr, position});
     }
   };
-  chunks()->find_from(
-      {0, chunks()->find_spanning(0, from).value_or(from)}, [&](Level, Position first, const ChunkIndex::Chunk& chunk) {
-        if (first >= end) return true;
-        visit_memory(first);
-        if (continues && chunk.stored)
-          continues = visit(LogPiece{{std::max(first, from), std::min(chunk.last, end - 1)}, nullptr, &chunk, first});
-        return !continues;
-      });
+  chunks()->find_from({0, chunks()->find_spanning(0, from).value_or(from)}, [&](Priority, Position first,
+                                                                                const ChunkIndex::Chunk& chunk) {
+    if (first >= end) return true;
+    visit_memory(first);
+    if (continues && chunk.stored)
+      continues = visit(LogPiece{{std::max(first, from), std::min(chunk.last, end - 1)}, nullptr, &chunk, first});
+    return !continues;
+  });
   visit_memory(end);
   return continues;
 }

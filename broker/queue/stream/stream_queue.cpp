@@ -126,15 +126,16 @@ bool StreamQueue::take_chunk_requests(std::size_t bytes_ahead, std::vector<Chunk
 }
 
 // Readers skip what a corrupt chunk lacks. It stays in the index, because a removal would reach the intact mirrors.
-std::uint32_t StreamQueue::on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages,
-                                           const Now&, QueueEffects& effects) {
+std::uint32_t StreamQueue::on_chunk_loaded(Priority priority, Position chunk,
+                                           const std::vector<StoredMessage>& messages, const Now&,
+                                           QueueEffects& effects) {
   if (readers_ == nullptr || !readers_->on_chunk_loaded(chunk, messages)) return 0;
   effects.count_disk_reads(messages.size());
-  const std::size_t live = log_.chunks()->live_count(level, chunk);
+  const std::size_t live = log_.chunks()->live_count(priority, chunk);
   return static_cast<std::uint32_t>(live - std::min(live, messages.size()));
 }
 
-bool StreamQueue::visit_ready(Level, Position after, ReadyVisitor& visitor) const {
+bool StreamQueue::visit_ready(Priority, Position after, ReadyVisitor& visitor) const {
   return log_.visit(std::max(after + 1, log_.first_readable()), log_.readable_end(), [&](const LogPiece& piece) {
     return piece.chunk == nullptr ? visitor.on_message(*piece.queued) : visitor.on_paged(piece.first, piece.range);
   });

@@ -34,10 +34,10 @@ class StreamQueue final : public Queue {
   void set_mirrored(bool on) override { log_.set_mirrored(on); }
   QueueContents take_contents() override { return log_.take_contents(); }
   bool take_chunk_requests(std::size_t bytes_ahead, std::vector<ChunkRequest>& loads, bool for_dead) override;
-  std::uint32_t on_chunk_loaded(Level level, Position chunk, const std::vector<StoredMessage>& messages, const Now& now,
-                                QueueEffects& effects) override;
-  bool visit_ready(Level level, Position after, ReadyVisitor& visitor) const override;
-  std::size_t remove_ready(Level, std::span<const Removal>, const Now&, QueueEffects&) override { return 0; }
+  std::uint32_t on_chunk_loaded(Priority priority, Position chunk, const std::vector<StoredMessage>& messages,
+                                const Now& now, QueueEffects& effects) override;
+  bool visit_ready(Priority priority, Position after, ReadyVisitor& visitor) const override;
+  std::size_t remove_ready(Priority, std::span<const Removal>, const Now&, QueueEffects&) override { return 0; }
 
   QueueDepth depth() const override { return {log_.end() - log_.offsets().first(), 0}; }
   QueueStats stats() const override;

@@ -4,16 +4,16 @@
 
 #include <span>
 
+#include "auth/ldap/variables.hpp"
 #include "base/limits.hpp"
 #include "base/regex.hpp"
-#include "logins/ldap/variables.hpp"
 #include "server/settings/erlang/term.hpp"
 
 namespace warren::server {
 namespace {
 
+using auth::LdapQuery;
 using erlang::Term;
-using logins::LdapQuery;
 using MaybeQuery = Result<LdapQuery, std::string>;
 using Terms = std::span<const Term>;
 
@@ -33,7 +33,7 @@ Result<Term, std::string> only_term_of(std::string_view text) {
 }
 
 bool is_text(const Term& term) { return term.kind == Term::Kind::string; }
-bool is_attribute(const Term& term) { return is_text(term) && logins::is_attribute_name(term.text); }
+bool is_attribute(const Term& term) { return is_text(term) && auth::is_attribute_name(term.text); }
 
 std::optional<LdapQuery::Operand> operand_in(const Term& term) {
   if (is_text(term)) return LdapQuery::Operand{term.text};
@@ -58,7 +58,7 @@ MaybeQuery combination_of(LdapQuery::Combination::Kind kind, Terms terms) {
 std::optional<LdapQuery> group_query(Terms arguments, bool is_nested) {
   if (arguments.size() > (is_nested ? 3u : 2u) || !is_text(arguments[0])) return std::nullopt;
   LdapQuery::InGroup query{arguments[0].text};
-  if (is_nested) query.nesting = logins::SearchScope::subtree;
+  if (is_nested) query.nesting = auth::SearchScope::subtree;
   if (arguments.size() > 1) {
     if (!is_attribute(arguments[1])) return std::nullopt;
     query.attribute = arguments[1].text;
@@ -67,7 +67,7 @@ std::optional<LdapQuery> group_query(Terms arguments, bool is_nested) {
     const std::string& scope = arguments[2].text;
     if (scope != "single_level" && scope != "singlelevel" && scope != "one_level" && scope != "onelevel")
       return std::nullopt;
-    query.nesting = logins::SearchScope::one_level;
+    query.nesting = auth::SearchScope::one_level;
   }
   return LdapQuery{std::move(query)};
 }
@@ -77,8 +77,7 @@ MaybeQuery choice_of(Terms rows) {
   for (const Term& row : rows) {
     if (!row.is_tuple(3) || row.items[0].kind != Term::Kind::atom || !row.items[1].items.empty())
       return fmt::format("{:.200} is not a {{Variable, Value, Query}} tuple", erlang::text_of(row));
-    if (!logins::is_variable(row.items[0].text))
-      return fmt::format("there is no variable '{:.100}'", row.items[0].text);
+    if (!auth::is_variable(row.items[0].text)) return fmt::format("there is no variable '{:.100}'", row.items[0].text);
     MaybeQuery query = query_in(row.items[2]);
     if (!query) return query;
     choice.cases.emplace_back(row.items[0].text, row.items[1].text);

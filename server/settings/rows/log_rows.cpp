@@ -25,8 +25,8 @@ bool parse_console(const SettingValue& value, Settings& settings) {
   return true;
 }
 
-// Until the file is named, LogSettings::file is the folder with a slash.
-bool parse_folder(const SettingValue& value, Settings& settings) {
+// Until the file is named, LogSettings::file is the directory with a slash.
+bool parse_directory(const SettingValue& value, Settings& settings) {
   settings.log.file = std::string(value.text) + "/";
   return is_not_empty(value);
 }
@@ -51,7 +51,7 @@ constexpr SettingRow kLogRows[] = {
      [](V v, S s) { return parse_output_level(v, s.log, s.log.console_level); }},
     {"console.formatter", "plaintext or json", "format of the console log (default: plaintext)",
      [](V v, S s) { return parse_format(v, s.log.console_format); }},
-    {"dir", "directory", "directory of the log file (default: the data directory)", parse_folder},
+    {"dir", "directory", "directory of the log file (default: the data directory)", parse_directory},
     {"file", "file or false", "writes the log to this file (default: false)", parse_file},
     {"file.level", kLevels, "minimum level of messages logged to the file (default: info)",
      [](V v, S s) { return parse_output_level(v, s.log, s.log.file_level); }},

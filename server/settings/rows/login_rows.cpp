@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "auth/ldap/variables.hpp"
 #include "base/text/words.hpp"
-#include "logins/ldap/variables.hpp"
 #include "server/settings/erlang/ldap_queries.hpp"
 #include "server/settings/rows/rows.hpp"
 #include "server/settings/settings.hpp"
@@ -13,7 +13,7 @@ namespace warren::server::rows {
 namespace {
 
 bool parse_http_url(const ValueText& value, std::string& out) {
-  return logins::is_http_url(value.text) ? parse_text(value, out) : value.reject("an http:// or https:// URL");
+  return auth::is_http_url(value.text) ? parse_text(value, out) : value.reject("an http:// or https:// URL");
 }
 
 bool append_text(const ValueText& value, std::vector<std::string>& list) {
@@ -180,7 +180,7 @@ constexpr SettingRow kOauthRows[] = {
     {"discovery_endpoint_path", "path",
      "path of the provider's metadata, relative to the issuer (default: .well-known/openid-configuration)",
      [](V v, S s) {
-       if (!logins::is_http_url(fmt::format("http://host/{}", v.text))) return v.reject("a valid URL path");
+       if (!auth::is_http_url(fmt::format("http://host/{}", v.text))) return v.reject("a valid URL path");
        return parse_text(v, s.logins.oauth.discovery_path);
      }},
     {"discovery_endpoint_params.NAME", "string", "query parameter added to the metadata request",
@@ -285,7 +285,7 @@ constexpr SettingRow kServiceRows[] = {
 
 // ---- LDAP ----
 
-using logins::SearchAccount;
+using auth::SearchAccount;
 
 bool parse_account_kind(const ValueText& value, SearchAccount& account) {
   using Kind = SearchAccount::Kind;
@@ -302,7 +302,7 @@ bool is_bare_host(std::string_view text) { return text.find('/') == text.npos &&
 
 // As in RabbitMQ, an unknown variable is plain text.
 void note_unknown_variable(std::string_view text, Settings& settings) {
-  if (const std::optional<std::string_view> name = logins::find_unknown_variable(text))
+  if (const std::optional<std::string_view> name = auth::find_unknown_variable(text))
     settings.notices.push_back(
         fmt::format("${{{:.100}}} in auth_ldap.* is not replaced: there is no such variable", *name));
 }
@@ -358,7 +358,7 @@ constexpr SettingRow kLdapRows[] = {
     {"dn_lookup_attribute", "an attribute name, or none", "attribute used to look up a user's DN (default: none)",
      [](V v, S s) {
        return v.text == "none" ||
-              (logins::is_attribute_name(v.text) && parse_text(v, s.logins.ldap.rules.dn_lookup_attribute));
+              (auth::is_attribute_name(v.text) && parse_text(v, s.logins.ldap.rules.dn_lookup_attribute));
      }},
     {"dn_lookup_base", "DN", "base DN for looking up users",
      [](V v, S s) { return v.text == "none" || parse_text(v, s.logins.ldap.rules.dn_lookup_base); }},

@@ -42,10 +42,10 @@ class Node(contextlib.ExitStack):
         super().__init__()
         self.port, self.tls_port, self.http_port, self.metrics_port, self.cluster_port = (free_port() for _ in range(5))
         self.name = f"bench{self.port}@localhost"
-        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="bench-"))
-        self.callback(shutil.rmtree, self.folder, ignore_errors=True)
-        self.environment = {**(first.environment if first else os.environ), "HOME": str((first or self).folder)}
-        self.config = self.folder / "rabbitmq.conf"
+        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="bench-"))
+        self.callback(shutil.rmtree, self.directory, ignore_errors=True)
+        self.environment = {**(first.environment if first else os.environ), "HOME": str((first or self).directory)}
+        self.config = self.directory / "rabbitmq.conf"
         self.config.write_text("".join(getattr(self, f"{feature}_settings")() for feature in features))
         try:
             self.start(first)
@@ -54,7 +54,7 @@ class Node(contextlib.ExitStack):
             raise
 
     def tls_settings(self):
-        key, certificate = self.folder / "key", self.folder / "certificate"
+        key, certificate = self.directory / "key", self.directory / "certificate"
         output_of(
             *"openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=bench".split(), "-keyout", key, "-out", certificate
         )
@@ -65,7 +65,7 @@ class Node(contextlib.ExitStack):
 
     def spawn(self, *command):
         """Starts a process that ends with this node."""
-        with open(self.folder / "log", "ab") as log:
+        with open(self.directory / "log", "ab") as log:
             process = subprocess.Popen(list(map(str, command)), env=self.environment, stdout=log, stderr=log)
         self.callback(kill_with_children, process)
         return process
@@ -81,7 +81,7 @@ class Node(contextlib.ExitStack):
                     self.start_s = time.monotonic() - begin
                     return process.pid
             time.sleep(0.0005)
-        raise RuntimeError(f"{command[0]} does not start: {(self.folder / 'log').read_text()[-300:]}")
+        raise RuntimeError(f"{command[0]} does not start: {(self.directory / 'log').read_text()[-300:]}")
 
     def resident_mb(self):
         return (
@@ -132,10 +132,10 @@ class Warren(Node):
         return "shard_poll_time = 0\n"
 
     def start(self, first):
-        self.environment["WARREN_RUN_DIR"] = str(self.folder)
+        self.environment["WARREN_RUN_DIR"] = str(self.directory)
         ports = "--amqp-port", self.port, "--cluster-port", self.cluster_port
         join = ("--join", f"localhost:{first.cluster_port}") if first else ()
-        files = "--config", self.config, "--data-dir", self.folder / "data"
+        files = "--config", self.config, "--data-dir", self.directory / "data"
         self.pid = self.serve(
             self.programs / "warren", "--name", self.name, "--shards", self.shards, *files, *ports, *join
         )
@@ -165,7 +165,7 @@ class RabbitMQ(Node):
         return f"max_message_size = {128 << 20}\n"
 
     def http_settings(self):
-        (self.folder / "plugins").write_text("[rabbitmq_management,rabbitmq_prometheus].")
+        (self.directory / "plugins").write_text("[rabbitmq_management,rabbitmq_prometheus].")
         return super().http_settings()
 
     def start(self, first):
@@ -180,7 +180,7 @@ class RabbitMQ(Node):
             "CONFIG_FILE": self.config,
         }
         variables = {"NODENAME": self.name, "NODE_PORT": self.port, "DIST_PORT": self.cluster_port}
-        variables |= {name: self.folder / file for name, file in files.items()}
+        variables |= {name: self.directory / file for name, file in files.items()}
         self.environment |= {f"RABBITMQ_{name}": str(value) for name, value in variables.items()}
         self.restart()
         for words in (["stop_app"], ["join_cluster", first.name], ["start_app"]) if first else ():

@@ -85,7 +85,7 @@ def arguments():
         "--only", default=".*", metavar="PATTERN", help="matches some of " + " ".join(s.name for s in SCENARIOS)
     )
     parser.add_argument(
-        "--previous", type=pathlib.Path, metavar="FOLDER", help="with warren and warrenctl of another build"
+        "--previous", type=pathlib.Path, metavar="DIRECTORY", help="with warren and warrenctl of another build"
     )
     parser.add_argument("--no-peer", action="store_true", help="without RabbitMQ")
     parser.add_argument("--shards", type=int, default=1, help="of Warren (1)")

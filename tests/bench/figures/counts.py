@@ -49,7 +49,7 @@ def wake_ups(node, arguments):
 
 def system_calls(node, arguments):
     """Returns the calls per operation, by name and in "total"."""
-    summary = node.folder / "calls"
+    summary = node.directory / "calls"
     tracer = node.spawn("strace", "-f", "-c", "-U", "name,calls", "-o", summary, "-p", node.pid)
     wait_for(lambda: all(thread_values(node, "TracerPid")), what="strace is attached")
     count = operations(node, arguments)

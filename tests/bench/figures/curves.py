@@ -79,8 +79,8 @@ SWEEPS = [
 @contextlib.contextmanager
 def unhealthy_disks():
     """Brokers that start meanwhile can be given slow syncs. That costs them time, so the other sweeps go without it."""
-    with tempfile.TemporaryDirectory() as folder:
-        disks = UnhealthyDisks(folder)
+    with tempfile.TemporaryDirectory() as directory:
+        disks = UnhealthyDisks(directory)
         os.environ |= disks.environment
         try:
             yield disks

@@ -14,8 +14,8 @@ from tests.support.amqp.frames import plain_response
 from tests.support.api import quote
 from tests.support.certificates import Authority
 from tests.support.cluster import Cluster
-from tests.support.logins.directory import PASSWORD, PEOPLE, Directory
-from tests.support.logins.servers import Provider, Service
+from tests.support.auth.directory import PASSWORD, PEOPLE, Directory
+from tests.support.auth.servers import Provider, Service
 from tests.support.paths import ROOT
 
 USERS = ("ann", "bob", "reader")  # several, because Warren asks equal questions once
@@ -30,11 +30,11 @@ class Backends:
     def __init__(self, cluster):
         authority = Authority(cluster)
         self.provider, self.service = Provider(cluster, authority), Service(cluster)
-        directory = f"auth_ldap.servers.1 = 127.0.0.1\nauth_ldap.port = {Directory(cluster, authority).port}\n"
+        ldap = f"auth_ldap.servers.1 = 127.0.0.1\nauth_ldap.port = {Directory(cluster, authority).port}\n"
         self.settings = {
             "oauth2": self.provider.settings,
             "http": self.service.settings,
-            "ldap": f"{directory}auth_ldap.user_dn_pattern = uid=${{username}},{PEOPLE}\n",
+            "ldap": f"{ldap}auth_ldap.user_dn_pattern = uid=${{username}},{PEOPLE}\n",
         }
 
     def start(self, broker, backend):
@@ -42,7 +42,7 @@ class Backends:
 
         class Configured(broker):
             def backend_settings(self):
-                (self.folder / "plugins").write_text(f"[rabbitmq_auth_backend_{backend}].")
+                (self.directory / "plugins").write_text(f"[rabbitmq_auth_backend_{backend}].")
                 return settings
 
         return Configured(["backend"])
@@ -96,7 +96,7 @@ def main():
     parser.add_argument("--reps", type=int, default=7)
     parser.add_argument("--no-peer", action="store_true", help="without RabbitMQ")
     options = parser.parse_args()
-    subprocess.run([ROOT / "tests/scenarios/logins/install.sh"], check=True)
+    subprocess.run([ROOT / "tests/scenarios/auth/install.sh"], check=True)
     if not options.no_peer:
         subprocess.run([ROOT / "tests/differential/install.sh"], check=True)
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)

@@ -80,7 +80,7 @@ def cpu(start, options):
 
 class HashingRabbitMQ(RabbitMQ):
     def start(self, first):
-        (self.folder / "plugins").write_text("[rabbitmq_consistent_hash_exchange].")
+        (self.directory / "plugins").write_text("[rabbitmq_consistent_hash_exchange].")
         super().start(first)
 
 

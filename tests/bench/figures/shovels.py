@@ -16,7 +16,7 @@ IDLE_S = 20  # a multiple of the heartbeats' period
 
 class ShovellingRabbitMQ(RabbitMQ):
     def shovel_settings(self):
-        (self.folder / "plugins").write_text("[rabbitmq_shovel].")
+        (self.directory / "plugins").write_text("[rabbitmq_shovel].")
         return ""
 
 
@@ -91,8 +91,8 @@ def idle(_):
             {"vhost": "/", "component": "shovel", "name": f"s{n}", "value": shovel_keys(f"q{n}", far)}
             for n in range(1000)
         ]
-        (near.folder / "shovels").write_text(json.dumps({"parameters": parameters}))
-        near.ctl("import_definitions", near.folder / "shovels")
+        (near.directory / "shovels").write_text(json.dumps({"parameters": parameters}))
+        near.ctl("import_definitions", near.directory / "shovels")
         wait_for(lambda: near.ctl("shovel_status", "state").count("running") == 1000, 60, "all shovels run")
         before = cpu_s(near)
         time.sleep(IDLE_S)

@@ -50,8 +50,8 @@ def main():
     options = parser.parse_args()
     if not options.no_peer:
         subprocess.run([ROOT / "tests/differential/install.sh"], check=True)
-    with tempfile.TemporaryDirectory() as folder:
-        disks = UnhealthyDisks(folder)
+    with tempfile.TemporaryDirectory() as directory:
+        disks = UnhealthyDisks(directory)
         os.environ |= disks.environment
         print(
             f"| broker | confirmed/s, all healthy | confirmed/s, {SLOW_MS} ms added to one member's fsyncs | p99 latency at 1,000 messages/s, ms |"

@@ -18,8 +18,8 @@ constexpr std::uint64_t kReadBytes = 64 << 10;
 
 class LogStorage final : public StorageMethod {
  public:
-  LogStorage(std::string folder, std::uint64_t message_bytes, bool recycled)
-      : folder_(std::move(folder)),
+  LogStorage(std::string directory, std::uint64_t message_bytes, bool recycled)
+      : directory_(std::move(directory)),
         message_bytes_(message_bytes),
         messages_per_segment_(kSegmentBytes / message_bytes / kMessagesPerSync * kMessagesPerSync),
         recycles_(recycled) {}
@@ -69,7 +69,7 @@ class LogStorage final : public StorageMethod {
   }
   std::uint64_t disk_bytes() const override {
     std::uint64_t bytes = 0;
-    for (const auto& entry : std::filesystem::directory_iterator(folder_)) bytes += entry.file_size();
+    for (const auto& entry : std::filesystem::directory_iterator(directory_)) bytes += entry.file_size();
     return bytes;
   }
 
@@ -80,7 +80,7 @@ class LogStorage final : public StorageMethod {
     int file;
   };
 
-  std::string path_of(std::uint64_t number) const { return folder_ + "/log-" + std::to_string(number); }
+  std::string path_of(std::uint64_t number) const { return directory_ + "/log-" + std::to_string(number); }
 
   void start_segment(std::uint64_t first) {
     if (!free_files_.empty()) {
@@ -93,7 +93,7 @@ class LogStorage final : public StorageMethod {
     segments_.push_back({first, last_file_number_, file});
   }
 
-  std::string folder_;
+  std::string directory_;
   std::uint64_t message_bytes_;
   std::uint64_t messages_per_segment_;
   bool recycles_;
@@ -104,8 +104,9 @@ class LogStorage final : public StorageMethod {
 
 }  // namespace
 
-std::unique_ptr<StorageMethod> make_log_storage(const std::string& folder, std::uint64_t message_bytes, bool recycled) {
-  return std::make_unique<LogStorage>(folder, message_bytes, recycled);
+std::unique_ptr<StorageMethod> make_log_storage(const std::string& directory, std::uint64_t message_bytes,
+                                                bool recycled) {
+  return std::make_unique<LogStorage>(directory, message_bytes, recycled);
 }
 
 }  // namespace warren::bench

@@ -29,13 +29,13 @@ double seconds_of(const std::function<void()>& work) {
 }
 
 // A new directory for each round, because a new file is slower than one that was written before.
-class Folder {
+class Directory {
  public:
-  explicit Folder(const std::string& above) : path_(above + "/bench-store") {
+  explicit Directory(const std::string& above) : path_(above + "/bench-store") {
     std::filesystem::remove_all(path_);
     std::filesystem::create_directories(path_);
   }
-  ~Folder() { std::filesystem::remove_all(path_); }
+  ~Directory() { std::filesystem::remove_all(path_); }
   const std::string& path() const { return path_; }
 
  private:
@@ -43,7 +43,7 @@ class Folder {
 };
 
 using MakeStorage =
-    std::function<std::unique_ptr<StorageMethod>(const std::string& folder, std::uint64_t message_bytes)>;
+    std::function<std::unique_ptr<StorageMethod>(const std::string& directory, std::uint64_t message_bytes)>;
 
 struct Measurements {
   double write = 0;  // messages per second
@@ -76,10 +76,10 @@ double median(std::vector<Measurements>& rounds, double Measurements::*which) {
 
 void compare(const std::string& above, std::uint64_t total_bytes, int rounds_max) {
   const std::array<MakeStorage, 4> roads{
-      [](auto& folder, auto bytes) { return make_chunk_storage(folder, kChunkBytes, bytes); },
-      [](auto& folder, auto) { return make_record_storage(folder); },
-      [](auto& folder, auto bytes) { return make_log_storage(folder, bytes, false); },
-      [](auto& folder, auto bytes) { return make_log_storage(folder, bytes, true); },
+      [](auto& directory, auto bytes) { return make_chunk_storage(directory, kChunkBytes, bytes); },
+      [](auto& directory, auto) { return make_record_storage(directory); },
+      [](auto& directory, auto bytes) { return make_log_storage(directory, bytes, false); },
+      [](auto& directory, auto bytes) { return make_log_storage(directory, bytes, true); },
   };
   std::printf("%-22s %6s %9s %9s %9s %9s %9s %9s\n", "thousands/s", "bytes", "write", "read", "erase", "refill",
               "MiB full", "MiB again");
@@ -90,8 +90,8 @@ void compare(const std::string& above, std::uint64_t total_bytes, int rounds_max
       std::vector<Measurements> rounds;
       std::string name;
       for (int round = 0; round < rounds_max; ++round) {
-        const Folder folder(above);
-        const auto road = make(folder.path(), message_bytes);
+        const Directory directory(above);
+        const auto road = make(directory.path(), message_bytes);
         name = road->name();
         rounds.push_back(measure(*road, messages, message_bytes));
       }
@@ -111,8 +111,8 @@ void compare_chunk_sizes(const std::string& above, std::uint64_t total_bytes) {
   std::printf("%-10s %8s %8s %8s %8s %10s %10s\n", "MB/s", "fill", "drain", "refill", "passing", "MiB full",
               "MiB after");
   for (const std::uint64_t chunk_bytes : {4'000, 16'000, 32'000, 64'000, 128'000, 256'000, 1'000'000}) {
-    const Folder folder(above);
-    const auto road = make_chunk_storage(folder.path(), chunk_bytes, kMessageBytes);
+    const Directory directory(above);
+    const auto road = make_chunk_storage(directory.path(), chunk_bytes, kMessageBytes);
     const std::uint64_t messages = total_bytes / 4'000'000 * 4'000;
     const auto rate = [](std::uint64_t count, double seconds) {
       return static_cast<double>(count * kMessageBytes) / seconds / 1e6;
@@ -140,7 +140,7 @@ void compare_chunk_sizes(const std::string& above, std::uint64_t total_bytes) {
 
 int main(int argc, char** argv) {
   if (argc < 3 || argc > 4 || (std::string(argv[1]) != "compare" && std::string(argv[1]) != "sizes")) {
-    std::fprintf(stderr, "usage: bench-store compare|sizes FOLDER [MEGABYTES]\n");
+    std::fprintf(stderr, "usage: bench-store compare|sizes DIRECTORY [MEGABYTES]\n");
     return 64;
   }
   const std::uint64_t total_bytes = (argc == 4 ? std::strtoull(argv[3], nullptr, 10) : 256) * 1'000'000;

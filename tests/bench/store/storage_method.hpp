@@ -24,12 +24,13 @@ class StorageMethod {
 };
 
 // Many messages in each value of the store, several values in each commit.
-std::unique_ptr<StorageMethod> make_chunk_storage(const std::string& folder, std::uint64_t chunk_bytes,
+std::unique_ptr<StorageMethod> make_chunk_storage(const std::string& directory, std::uint64_t chunk_bytes,
                                                   std::uint64_t message_bytes);
 // One value of the store per message, a thousand in each commit.
-std::unique_ptr<StorageMethod> make_record_storage(const std::string& folder);
+std::unique_ptr<StorageMethod> make_record_storage(const std::string& directory);
 // Segments of a plain log, synced every thousand messages. `recycled`: segments that are no longer needed are
 // overwritten instead of creating new ones.
-std::unique_ptr<StorageMethod> make_log_storage(const std::string& folder, std::uint64_t message_bytes, bool recycled);
+std::unique_ptr<StorageMethod> make_log_storage(const std::string& directory, std::uint64_t message_bytes,
+                                                bool recycled);
 
 }  // namespace warren::bench

@@ -1,7 +1,7 @@
 #include <filesystem>
 
 #include "base/check.hpp"
-#include "persist/disk/disk_folder.hpp"
+#include "persist/disk/disk_directory.hpp"
 #include "persist/store/file_store.hpp"
 #include "tests/bench/store/storage_method.hpp"
 
@@ -25,10 +25,10 @@ std::string key_of(std::uint64_t number) {
 class StoreStorage : public StorageMethod {
  public:
   explicit StoreStorage(const std::string& path) : path_(path) {
-    auto folder = persist::DiskFolder::open(path);
-    WARREN_CHECK(folder.ok(), "the folder opens");
-    folder_ = std::move(*folder);
-    auto opened = FileStore::open(*folder_, path, {});
+    auto directory = persist::DiskDirectory::open(path);
+    WARREN_CHECK(directory.ok(), "the directory opens");
+    directory_ = std::move(*directory);
+    auto opened = FileStore::open(*directory_, path, {});
     WARREN_CHECK(opened.ok(), "the store opens");
     store_ = std::move(*opened);
   }
@@ -52,15 +52,15 @@ class StoreStorage : public StorageMethod {
 
  private:
   std::string path_;
-  std::unique_ptr<persist::DiskFolder> folder_;
+  std::unique_ptr<persist::DiskDirectory> directory_;
   std::unique_ptr<FileStore> store_;
   ByteBuffer value_;
 };
 
 class ChunkStorage final : public StoreStorage {
  public:
-  ChunkStorage(const std::string& folder, std::uint64_t chunk_bytes, std::uint64_t message_bytes)
-      : StoreStorage(folder),
+  ChunkStorage(const std::string& directory, std::uint64_t chunk_bytes, std::uint64_t message_bytes)
+      : StoreStorage(directory),
         messages_per_chunk_(chunk_bytes / message_bytes),
         chunks_per_commit_(kCommitBytes / chunk_bytes) {}
 
@@ -132,13 +132,13 @@ class RecordStorage final : public StoreStorage {
 
 }  // namespace
 
-std::unique_ptr<StorageMethod> make_chunk_storage(const std::string& folder, std::uint64_t chunk_bytes,
+std::unique_ptr<StorageMethod> make_chunk_storage(const std::string& directory, std::uint64_t chunk_bytes,
                                                   std::uint64_t message_bytes) {
-  return std::make_unique<ChunkStorage>(folder, chunk_bytes, message_bytes);
+  return std::make_unique<ChunkStorage>(directory, chunk_bytes, message_bytes);
 }
 
-std::unique_ptr<StorageMethod> make_record_storage(const std::string& folder) {
-  return std::make_unique<RecordStorage>(folder);
+std::unique_ptr<StorageMethod> make_record_storage(const std::string& directory) {
+  return std::make_unique<RecordStorage>(directory);
 }
 
 }  // namespace warren::bench

@@ -51,14 +51,14 @@ class Observed:
 
     def __init__(self, cluster, name, *options):
         self.http_port, self.metrics_port = free_port(), free_port()
-        config = cluster.folder / f"{name}.conf"
+        config = cluster.directory / f"{name}.conf"
         # On a busy machine, the default would mark running nodes as down.
         settings = {
             "management.tcp.port": self.http_port,
             "prometheus.tcp.port": self.metrics_port,
             "cluster_down_after": 8000,
         }
-        settings["log.file"] = cluster.folder / f"{name}.log"
+        settings["log.file"] = cluster.directory / f"{name}.log"
         config.write_text("".join(f"{key} = {value}\n" for key, value in settings.items()))
         self.node = cluster.node(name, "--shards", "1", "--config", str(config), *options)
         cluster.cleanup.callback(lambda: self.bystander and self.bystander.kill())

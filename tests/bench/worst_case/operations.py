@@ -147,7 +147,7 @@ def one_node(table, cluster, count):
         [a],
         lambda: a.http("POST", f"/api/definitions/{VHOST}", definitions(count)),
     )
-    file = cluster.folder / "definitions.json"
+    file = cluster.directory / "definitions.json"
     file.write_text(json.dumps(definitions(count)))
     table.optional(
         "`warrenctl import_definitions`, importing the same objects again",
@@ -163,7 +163,7 @@ def one_node(table, cluster, count):
     objects.fill()
     a.await_idle(0.2)
     expensive_inputs(table, a, objects.client)
-    for request in all_requests({"port": str(a.node.port), "directory": str(cluster.folder / "backup")}):
+    for request in all_requests({"port": str(a.node.port), "directory": str(cluster.directory / "backup")}):
         if not table.only.search(what := f"`{request.text}`"):
             continue
         objects.prepare(request)

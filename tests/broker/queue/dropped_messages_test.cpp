@@ -15,9 +15,9 @@ constexpr Position kMany = 10'000;
 
 // Holds `count` references to one message. The message is shared while references are left.
 PriorityLevel level_with(const MessageRef& message, Position count) {
-  PriorityLevel level;
-  for (Position position = 1; position <= count; ++position) level.push({message, position});
-  return level;
+  PriorityLevel priority;
+  for (Position position = 1; position <= count; ++position) priority.push({message, position});
+  return priority;
 }
 
 }  // namespace

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "tests/broker/session/surroundings.hpp"
-#include "tests/source_folder.hpp"
+#include "tests/source_directory.hpp"
 
 namespace warren::removal_recorder_test {
 

@@ -12,7 +12,7 @@
 #include "base/limits.hpp"
 #include "tests/broker/session/method_reader.hpp"
 #include "tests/broker/session/transcript.hpp"
-#include "tests/source_folder.hpp"
+#include "tests/source_directory.hpp"
 
 namespace warren::session_test {
 

@@ -11,7 +11,7 @@
 #include "tests/cluster/raft/group.hpp"
 #include "tests/cluster/raft/sim/world.hpp"
 #include "tests/cluster/raft/transcript.hpp"
-#include "tests/source_folder.hpp"
+#include "tests/source_directory.hpp"
 
 namespace warren::raft_test {
 

@@ -18,29 +18,29 @@ class Node:
 
     def __init__(self, cluster, short):
         self.cluster, self.short, self.name = cluster, short, f"{short}@{HOST}"
-        self.folder = cluster.folder / short
-        self.folder.mkdir()
-        self.data = self.folder / "data" / self.name
+        self.directory = cluster.directory / short
+        self.directory.mkdir()
+        self.data = self.directory / "data" / self.name
         self.port, self.cluster_port, self.process = free_port(), free_port(), None
         self.environment = cluster.environment | {
             "RABBITMQ_MNESIA_BASE": str(self.data.parent),
             "RABBITMQ_MNESIA_DIR": str(self.data),
-            "RABBITMQ_PID_FILE": str(self.folder / "pid"),
+            "RABBITMQ_PID_FILE": str(self.directory / "pid"),
         }
         cluster.cleanup.callback(self.kill)
 
     def run(self, *words):
         return subprocess.run(
-            words, env=self.environment, cwd=self.folder, capture_output=True, text=True, timeout=self.within, check=False
+            words, env=self.environment, cwd=self.directory, capture_output=True, text=True, timeout=self.within, check=False
         )
 
     def launch(self):
         """Starts the server without waiting for it. Like a service manager, it first lets the previous process exit."""
         if self.process:
             self.process.wait(self.within)
-        with open(self.folder / "log", "ab") as log:
+        with open(self.directory / "log", "ab") as log:
             self.process = subprocess.Popen(
-                self.server(), env=self.environment, cwd=self.folder, stdout=log, stderr=log, start_new_session=True
+                self.server(), env=self.environment, cwd=self.directory, stdout=log, stderr=log, start_new_session=True
             )
 
     def alive(self):
@@ -68,7 +68,7 @@ class WarrenNode(Node):
 
     @staticmethod
     def prepare(cluster):
-        cluster.environment["PATH"] = link_tools(cluster.folder / "bin")
+        cluster.environment["PATH"] = link_tools(cluster.directory / "bin")
 
     def server(self):
         ports = ["--amqp-port", str(self.port), "--cluster-port", str(self.cluster_port)]
@@ -86,8 +86,8 @@ class RabbitMQNode(Node):
         """Starts the port mapper that the nodes share, and writes their cookie."""
         (programs,) = Reference.programs
         require_file(programs / "erl", Reference.installer)
-        (cluster.folder / ".erlang.cookie").write_text("THECOOKIEOFCOMMANDSEQUENCES")
-        (cluster.folder / ".erlang.cookie").chmod(0o600)
+        (cluster.directory / ".erlang.cookie").write_text("THECOOKIEOFCOMMANDSEQUENCES")
+        (cluster.directory / ".erlang.cookie").chmod(0o600)
         tools = free_port()
         cluster.environment |= {
             "PATH": f"{programs}:{os.environ['PATH']}",
@@ -101,15 +101,15 @@ class RabbitMQNode(Node):
 
     def __init__(self, cluster, short):
         super().__init__(cluster, short)
-        (self.folder / "plugins").write_text("[].\n")
-        (self.folder / "rabbitmq.conf").write_text("log.console = true\nlog.console.level = warning\n")
+        (self.directory / "plugins").write_text("[].\n")
+        (self.directory / "rabbitmq.conf").write_text("log.console = true\nlog.console.level = warning\n")
         self.environment |= {
             "RABBITMQ_NODENAME": self.name,
             "RABBITMQ_NODE_PORT": str(self.port),
             "RABBITMQ_DIST_PORT": str(self.cluster_port),
-            "RABBITMQ_LOG_BASE": str(self.folder / "logs"),
-            "RABBITMQ_ENABLED_PLUGINS_FILE": str(self.folder / "plugins"),
-            "RABBITMQ_CONFIG_FILE": str(self.folder / "rabbitmq.conf"),
+            "RABBITMQ_LOG_BASE": str(self.directory / "logs"),
+            "RABBITMQ_ENABLED_PLUGINS_FILE": str(self.directory / "plugins"),
+            "RABBITMQ_CONFIG_FILE": str(self.directory / "rabbitmq.conf"),
         }
 
     def server(self):

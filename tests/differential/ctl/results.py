@@ -23,14 +23,14 @@ def read_sequences(text):
 SEQUENCES = read_sequences(pathlib.Path(__file__).with_name("sequences.txt").read_text())
 
 
-def record(folder, broker, name, observations):
-    folder.mkdir(parents=True, exist_ok=True)
-    (folder / f"{broker}-{name}.json").write_text(json.dumps({"lines": SEQUENCES[name], "seen": observations}, indent=1))
+def record(directory, broker, name, observations):
+    directory.mkdir(parents=True, exist_ok=True)
+    (directory / f"{broker}-{name}.json").write_text(json.dumps({"lines": SEQUENCES[name], "seen": observations}, indent=1))
 
 
-def load(folder, broker, name):
+def load(directory, broker, name):
     """Returns the recorded observations, or None if there are none for the current lines of the sequence."""
-    path = folder / f"{broker}-{name}.json"
+    path = directory / f"{broker}-{name}.json"
     recorded = json.loads(path.read_text()) if path.exists() else {}
     return recorded["seen"] if recorded.get("lines") == SEQUENCES[name] else None
 

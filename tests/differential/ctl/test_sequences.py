@@ -23,13 +23,13 @@ def new_cluster(request):
 @pytest.mark.parametrize("name", results.SEQUENCES)
 def test_both_brokers_agree(request, new_cluster, name):
     # pytest knows these options only if its command line names a path in tests/differential.
-    chosen, folder = request.config.getoption("broker", None), request.config.getoption("results", None) or results.RESULTS
+    chosen, directory = request.config.getoption("broker", None), request.config.getoption("results", None) or results.RESULTS
     for broker in [chosen] if chosen else BROKERS:
         cluster = new_cluster()
-        results.record(folder, broker, name, Script(cluster, BROKERS[broker]).run(results.SEQUENCES[name]))
+        results.record(directory, broker, name, Script(cluster, BROKERS[broker]).run(results.SEQUENCES[name]))
         cluster.end()
-    theirs, ours = (results.load(folder, broker, name) for broker in ("rabbitmq", "warren"))
+    theirs, ours = (results.load(directory, broker, name) for broker in ("rabbitmq", "warren"))
     if not (theirs and ours):
-        pytest.skip(f"recorded, but {folder} has no current result of the other broker")
+        pytest.skip(f"recorded, but {directory} has no current result of the other broker")
     if problems := results.problems(name, results.compare(theirs, ours), documented_for_tools()):
         pytest.fail("\n".join(problems), pytrace=False)

@@ -81,7 +81,7 @@ class RabbitMQNode(Reference):
 
     def await_serving(self):
         def serves():
-            assert self.processes[1].poll() is None, f"RabbitMQ ended: {(self.folder / 'log').read_text()[-800:]}"
+            assert self.processes[1].poll() is None, f"RabbitMQ ended: {(self.directory / 'log').read_text()[-800:]}"
             try:
                 return self.connect()
             except OSError:

@@ -141,7 +141,7 @@ def busy_disk(trial):
     mebibyte = os.urandom(1 << 20)
     end = time.monotonic() + STRAIN_S
     while time.monotonic() < end:
-        with tempfile.TemporaryFile(dir=trial.affected.folder, buffering=0) as file:
+        with tempfile.TemporaryFile(dir=trial.affected.directory, buffering=0) as file:
             for _ in range(FILE_MIB):
                 file.write(mebibyte)
             os.fsync(file.fileno())

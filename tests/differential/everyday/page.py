@@ -125,7 +125,7 @@ def page(sections):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--results", type=pathlib.Path, default=table.RESULTS, help="the folder that the test wrote")
+    parser.add_argument("--results", type=pathlib.Path, default=table.RESULTS, help="the directory that the test wrote")
     parser.add_argument("--update", action="store_true", help="keep the page's tables for the events without recorded results")
     options = parser.parse_args()
     sections = sections_of(PAGE.read_text()) if options.update else {}

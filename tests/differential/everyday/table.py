@@ -141,15 +141,15 @@ def explain(outcomes, column):
     return f"{total(outcomes, column)} ({'; '.join(parts)})" if parts else "0"
 
 
-def load(folder, broker, shape):
+def load(directory, broker, shape):
     """Returns the recorded outcomes of a broker on this shape, by the name of the event."""
-    path = folder / f"{broker}-{shape.name}.json"
+    path = directory / f"{broker}-{shape.name}.json"
     events = json.loads(path.read_text()) if path.exists() else {}
     return {event: [Outcome(**fields) for fields in outcomes] for event, outcomes in events.items()}
 
 
-def record(folder, broker, shape, event, outcomes):
+def record(directory, broker, shape, event, outcomes):
     """Replaces the outcomes of this event, and keeps those of the other events."""
-    events = load(folder, broker, shape) | {event: outcomes}
-    folder.mkdir(parents=True, exist_ok=True)
-    (folder / f"{broker}-{shape.name}.json").write_text(json.dumps(events, default=dataclasses.asdict, indent=1))
+    events = load(directory, broker, shape) | {event: outcomes}
+    directory.mkdir(parents=True, exist_ok=True)
+    (directory / f"{broker}-{shape.name}.json").write_text(json.dumps(events, default=dataclasses.asdict, indent=1))

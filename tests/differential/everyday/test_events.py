@@ -41,17 +41,17 @@ def started(request):
     "shape, event", [(shape, event) for shape in table.SHAPES for event in events_of(shape)], ids=lambda one: one.name
 )
 def test_clients_are_no_worse_off_than_on_rabbitmq(request, started, shape, event):
-    # pytest knows these options only if its command line names this folder.
-    chosen, folder = request.config.getoption("broker", None), request.config.getoption("results", None) or table.RESULTS
+    # pytest knows these options only if its command line names this directory.
+    chosen, directory = request.config.getoption("broker", None), request.config.getoption("results", None) or table.RESULTS
     if event.happen is cpu_quota:
         require_permission("create cgroups", "test", "-w", CPU_GROUPS)
     for broker in [chosen] if chosen else BROKERS:
         trial = Trial(started(broker, shape, event.settings), event)
-        table.record(folder, broker, shape, event.name, trial.run())
+        table.record(directory, broker, shape, event.name, trial.run())
         trial.delete_queues()
-    warren, rabbitmq = (table.load(folder, broker, shape).get(event.name) for broker in ("warren", "rabbitmq"))
+    warren, rabbitmq = (table.load(directory, broker, shape).get(event.name) for broker in ("warren", "rabbitmq"))
     if not (warren and rabbitmq):
-        pytest.skip(f"recorded, but {folder} has no result of the other broker")
+        pytest.skip(f"recorded, but {directory} has no result of the other broker")
     known = event.known_worse if shape.is_pair else ()
     if wrong := list(table.wrong_cells(warren, rabbitmq, [column for column in table.COLUMNS if column not in known])):
         pytest.fail("\n".join(wrong), pytrace=False)

@@ -11,9 +11,9 @@
 namespace warren::manage {
 namespace {
 
-struct Folder {
-  Folder() { REQUIRE(::mkdtemp(path.data()) != nullptr); }
-  ~Folder() { (void)std::system(("rm -rf " + path).c_str()); }
+struct Directory {
+  Directory() { REQUIRE(::mkdtemp(path.data()) != nullptr); }
+  ~Directory() { (void)std::system(("rm -rf " + path).c_str()); }
   std::string path = "/tmp/run_directory_test.XXXXXX";
 };
 
@@ -28,17 +28,17 @@ TEST_CASE("a configured run directory is the only one") {
 }
 
 TEST_CASE("without configuration the directories of the system, of the user and in /tmp are searched") {
-  const std::vector<std::string> folders = run_directories([](const char* name) -> const char* {
+  const std::vector<std::string> directories = run_directories([](const char* name) -> const char* {
     return std::string_view(name) == "XDG_RUNTIME_DIR" ? "/run/user/7" : nullptr;
   });
-  CHECK(folders ==
+  CHECK(directories ==
         std::vector<std::string>{"/run/warren", "/run/user/7/warren", "/tmp/warren-" + std::to_string(::getuid())});
 }
 
 TEST_CASE("a run directory is created for its owner only, and the first writable one is used") {
-  const Folder folder;
-  const std::string made = folder.path + "/run";
-  CHECK(make_run_directory({"/proc/nowhere/run", made, folder.path}) == made);
+  const Directory directory;
+  const std::string made = directory.path + "/run";
+  CHECK(make_run_directory({"/proc/nowhere/run", made, directory.path}) == made);
   struct stat facts;
   REQUIRE(::stat(made.c_str(), &facts) == 0);
   CHECK((facts.st_mode & 0777) == 0700);
@@ -47,18 +47,18 @@ TEST_CASE("a run directory is created for its owner only, and the first writable
 }
 
 TEST_CASE("a directory in /tmp that other users can write is not trusted") {
-  const std::string folder = "/tmp/warren-test-" + std::to_string(::getpid());
-  REQUIRE(::mkdir(folder.c_str(), 0700) == 0);
-  CHECK(is_private(folder));
-  REQUIRE(::chmod(folder.c_str(), 0777) == 0);
-  CHECK_FALSE(is_private(folder));
-  CHECK(make_run_directory({folder}).empty());
-  CHECK(nodes_in(folder).empty());
-  REQUIRE(::rmdir(folder.c_str()) == 0);
-  REQUIRE(::symlink("/tmp", folder.c_str()) == 0);
-  CHECK_FALSE(is_private(folder));
-  ::unlink(folder.c_str());
-  CHECK_FALSE(is_private(folder));
+  const std::string directory = "/tmp/warren-test-" + std::to_string(::getpid());
+  REQUIRE(::mkdir(directory.c_str(), 0700) == 0);
+  CHECK(is_private(directory));
+  REQUIRE(::chmod(directory.c_str(), 0777) == 0);
+  CHECK_FALSE(is_private(directory));
+  CHECK(make_run_directory({directory}).empty());
+  CHECK(nodes_in(directory).empty());
+  REQUIRE(::rmdir(directory.c_str()) == 0);
+  REQUIRE(::symlink("/tmp", directory.c_str()) == 0);
+  CHECK_FALSE(is_private(directory));
+  ::unlink(directory.c_str());
+  CHECK_FALSE(is_private(directory));
 }
 
 TEST_CASE("node names must be valid file names") {
@@ -68,17 +68,17 @@ TEST_CASE("node names must be valid file names") {
 }
 
 TEST_CASE("nodes are found by their sockets") {
-  const Folder folder;
-  touch(socket_path(folder.path, "b@h"));
-  touch(socket_path(folder.path, "a@h"));
-  touch(pid_path(folder.path, "c@h"));
-  CHECK(nodes_in(folder.path) == std::vector<std::string>{"a@h", "b@h"});
-  CHECK(nodes_in(folder.path + "/nowhere").empty());
+  const Directory directory;
+  touch(socket_path(directory.path, "b@h"));
+  touch(socket_path(directory.path, "a@h"));
+  touch(pid_path(directory.path, "c@h"));
+  CHECK(nodes_in(directory.path) == std::vector<std::string>{"a@h", "b@h"});
+  CHECK(nodes_in(directory.path + "/nowhere").empty());
 }
 
 TEST_CASE("a pid file is read, and an invalid one is rejected") {
-  const Folder folder;
-  const std::string path = folder.path + "/x.pid";
+  const Directory directory;
+  const std::string path = directory.path + "/x.pid";
   CHECK_FALSE(read_pid(path));
   touch(path, "123\n");
   CHECK(*read_pid(path) == 123);

@@ -8,7 +8,7 @@
 
 #include "manage/core/operation_table.hpp"
 #include "manage/protocol/subjects.hpp"
-#include "tests/source_folder.hpp"
+#include "tests/source_directory.hpp"
 
 namespace warren::manage {
 

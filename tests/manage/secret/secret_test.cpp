@@ -17,15 +17,15 @@ using namespace warren::manage;
 namespace {
 
 // Deleted after the test.
-struct Folder {
-  Folder() {
+struct Directory {
+  Directory() {
     std::string name = (std::filesystem::temp_directory_path() / "warren-secret-XXXXXX").string();
     REQUIRE(::mkdtemp(name.data()) != nullptr);
     path = name;
   }
-  Folder(const Folder&) = delete;
-  Folder& operator=(const Folder&) = delete;
-  ~Folder() { std::filesystem::remove_all(path); }
+  Directory(const Directory&) = delete;
+  Directory& operator=(const Directory&) = delete;
+  ~Directory() { std::filesystem::remove_all(path); }
   std::string secret() const { return path / "secret"; }
   void write(const std::string& text) const {
     std::ofstream(secret()) << text;
@@ -37,53 +37,55 @@ struct Folder {
 }  // namespace
 
 TEST_CASE("a secret is created once, only its owner can read it, and no other file remains") {
-  const Folder folder;
-  const auto made = read_or_create_secrets(folder.secret());
+  const Directory directory;
+  const auto made = read_or_create_secrets(directory.secret());
   REQUIRE(made.ok());
   CHECK(made->front().reveal().size() == 32);
   struct stat about {};
-  REQUIRE(::stat(folder.secret().c_str(), &about) == 0);
+  REQUIRE(::stat(directory.secret().c_str(), &about) == 0);
   CHECK((about.st_mode & 0777) == 0600);
-  CHECK(read_or_create_secrets(folder.secret())->front() == made->front());
-  CHECK(std::distance(std::filesystem::directory_iterator(folder.path), {}) == 1);
-  const Folder other;
+  CHECK(read_or_create_secrets(directory.secret())->front() == made->front());
+  CHECK(std::distance(std::filesystem::directory_iterator(directory.path), {}) == 1);
+  const Directory other;
   CHECK(read_or_create_secrets(other.secret())->front() != made->front());
 }
 
 TEST_CASE("concurrent callers get the same secret") {
-  const Folder folder;
+  const Directory directory;
   std::vector<std::string> found(8);
   {
     std::vector<std::thread> threads;
     for (std::string& mine : found)
       threads.emplace_back([&] {
-        if (auto secret = read_or_create_secrets(folder.secret())) mine = secret->front().reveal();
+        if (auto secret = read_or_create_secrets(directory.secret())) mine = secret->front().reveal();
       });
     for (std::thread& thread : threads) thread.join();
   }
   CHECK(found.front().size() == 32);
   CHECK(found == std::vector<std::string>(found.size(), found.front()));
-  CHECK(std::distance(std::filesystem::directory_iterator(folder.path), {}) == 1);
+  CHECK(std::distance(std::filesystem::directory_iterator(directory.path), {}) == 1);
 }
 
 TEST_CASE("a secret that an operator wrote is used without its line end") {
-  const Folder folder;
-  std::ofstream(folder.secret()) << "what we agreed on\n";
-  std::filesystem::permissions(folder.secret(), std::filesystem::perms::owner_read);
-  CHECK(read_or_create_secrets(folder.secret())->front() == "what we agreed on");
+  const Directory directory;
+  std::ofstream(directory.secret()) << "what we agreed on\n";
+  std::filesystem::permissions(directory.secret(), std::filesystem::perms::owner_read);
+  CHECK(read_or_create_secrets(directory.secret())->front() == "what we agreed on");
 }
 
 TEST_CASE("a file that other users can read is rejected, and so is an empty one") {
-  const Folder folder;
-  std::ofstream(folder.secret()) << "open\n";
-  std::filesystem::permissions(folder.secret(),
+  const Directory directory;
+  std::ofstream(directory.secret()) << "open\n";
+  std::filesystem::permissions(directory.secret(),
                                std::filesystem::perms::owner_read | std::filesystem::perms::group_read);
-  auto read = read_or_create_secrets(folder.secret());
+  auto read = read_or_create_secrets(directory.secret());
   REQUIRE_FALSE(read.ok());
-  CHECK(read.error() == "other users can access the cluster secret file " + folder.secret() + ": run chmod 600 on it");
-  std::filesystem::permissions(folder.secret(), std::filesystem::perms::owner_all);
-  std::ofstream(folder.secret()) << "\n";
-  CHECK(read_or_create_secrets(folder.secret()).error() == "the cluster secret file " + folder.secret() + " is empty");
+  CHECK(read.error() ==
+        "other users can access the cluster secret file " + directory.secret() + ": run chmod 600 on it");
+  std::filesystem::permissions(directory.secret(), std::filesystem::perms::owner_all);
+  std::ofstream(directory.secret()) << "\n";
+  CHECK(read_or_create_secrets(directory.secret()).error() ==
+        "the cluster secret file " + directory.secret() + " is empty");
 }
 
 TEST_CASE("a file in a missing directory cannot be created") {
@@ -93,25 +95,25 @@ TEST_CASE("a file in a missing directory cannot be created") {
 }
 
 TEST_CASE("a reload takes one or two lines of which one is in use") {
-  const Folder folder;
-  SecretFile file(folder.secret(), {"old"});
-  folder.write("old\n");
+  const Directory directory;
+  SecretFile file(directory.secret(), {"old"});
+  directory.write("old\n");
   CHECK_FALSE(file.reload().value());
-  folder.write("old \r\nnew\r\n\n");
+  directory.write("old \r\nnew\r\n\n");
   CHECK(file.reload().value());
   CHECK((file.in_use() == ClusterSecrets{"old", "new"}));
-  folder.write("new\nold");
+  directory.write("new\nold");
   CHECK(file.reload().value());
-  folder.write("new");
+  directory.write("new");
   CHECK(file.reload().value());
   CHECK((file.in_use() == ClusterSecrets{"new"}));
 }
 
 TEST_CASE("a reload of a bad file says what is wrong, and changes nothing") {
-  const Folder folder;
-  SecretFile file(folder.secret(), {"old"});
+  const Directory directory;
+  SecretFile file(directory.secret(), {"old"});
   CHECK(file.reload().error().ends_with("No such file or directory"));
-  CHECK_FALSE(std::filesystem::exists(folder.secret()));
+  CHECK_FALSE(std::filesystem::exists(directory.secret()));
   const std::pair<std::string, std::string> bad_files[] = {
       {"\n", "is empty"},
       {"\nold\n", "the first line"},
@@ -120,7 +122,7 @@ TEST_CASE("a reload of a bad file says what is wrong, and changes nothing") {
       {"old\n" + std::string(5000, 'x'), "larger than 4096 bytes"},
       {"new\n", "contains none of the secrets that the node currently uses"}};
   for (const auto& [text, error] : bad_files) {
-    folder.write(text);
+    directory.write(text);
     CHECK(file.reload().error().find(error) != std::string::npos);
   }
   CHECK((file.in_use() == ClusterSecrets{"old"}));

@@ -4,7 +4,7 @@
 
 #include <filesystem>
 #include <fstream>
-#include "tests/persist/disk/temporary_folder.hpp"
+#include "tests/persist/disk/temporary_directory.hpp"
 
 namespace warren::backup_test {
 
@@ -19,7 +19,7 @@ struct BackupFixture {
              writer->finish(BackupKind::node, "a node")));
   }
 
-  TemporaryFolder temporary;
+  TemporaryDirectory temporary;
   std::atomic<bool> is_cancelled = false;
   const std::string data = temporary.path() + "/data", backup = temporary.path() + "/backup",
                     target = temporary.path() + "/target";
@@ -69,7 +69,7 @@ struct ClusterBackupFixture : BackupFixture {
     std::filesystem::remove_all(backup);
     auto writer = BackupWriter::create(data, backup, is_cancelled);
     REQUIRE(writer.ok());
-    std::ofstream(*writer->create_store_folder() + "/bodies") << "abcd";
+    std::ofstream(*writer->create_store_directory() + "/bodies") << "abcd";
     REQUIRE((writer->add_store() && writer->finish(BackupKind::cluster, "two queues")));
   }
 };
@@ -122,9 +122,9 @@ TEST_CASE_FIXTURE(BackupFixture, "a backup on the disk of the node fails before 
   CHECK_FALSE(writer->add("node").ok());
 }
 
-TEST_CASE_FIXTURE(BackupFixture, "a discarded backup leaves no folder of its own") {
+TEST_CASE_FIXTURE(BackupFixture, "a discarded backup leaves no directory of its own") {
   auto writer = BackupWriter::create(data, target, is_cancelled);
-  REQUIRE((writer && writer->create_store_folder()));
+  REQUIRE((writer && writer->create_store_directory()));
   writer->discard();
   CHECK_FALSE(std::filesystem::exists(target));
 }

@@ -8,8 +8,8 @@
 #include <string>
 #include <utility>
 
-#include "tests/persist/disk/temporary_folder.hpp"
-#include "tests/persist/memory_folder.hpp"
+#include "tests/persist/disk/temporary_directory.hpp"
+#include "tests/persist/memory_directory.hpp"
 
 namespace warren::disk_file_test {
 
@@ -34,8 +34,8 @@ TEST_CASE("failed writes, syncs and reads return errors") {
 }
 
 TEST_CASE("start_writeback changes no bytes and reports no errors") {
-  const TemporaryFolder folder;
-  const std::string path = folder.path() + "/file";
+  const TemporaryDirectory directory;
+  const std::string path = directory.path() + "/file";
   DiskFile file(path, FileDescriptor(::open(path.c_str(), O_RDWR | O_CREAT, 0600)));
   REQUIRE(file.write(0, "some bytes").ok());
   file.start_writeback(0, 10);
@@ -49,8 +49,8 @@ TEST_CASE("start_writeback changes no bytes and reports no errors") {
 }
 
 TEST_CASE("write_pieces joins more pieces than one system call accepts") {
-  const TemporaryFolder folder;
-  const std::string path = folder.path() + "/file";
+  const TemporaryDirectory directory;
+  const std::string path = directory.path() + "/file";
   DiskFile file(path, FileDescriptor(::open(path.c_str(), O_RDWR | O_CREAT, 0600)));
   const std::string_view kinds[] = {"a", "", "bcd"};
   std::vector<std::string_view> pieces;
@@ -88,19 +88,19 @@ TEST_CASE("a full disk, a used up quota and a limited file size return no_space,
 TEST_CASE("zeros are written up to the given size, and synced in parts") {
   constexpr std::size_t kSynced = 4 << 20;
   constexpr std::size_t kBytes = kSynced + 100;
-  MemoryFolder folder;
-  const auto file = folder.create("file", kBytes + 1);
+  MemoryDirectory directory;
+  const auto file = directory.create("file", kBytes + 1);
   REQUIRE(file.value()->write(0, std::string(kBytes + 1, 'x')).ok());
   REQUIRE(write_zeros(*file.value(), kBytes).ok());
-  CHECK(folder.bytes("file").find('x') == kBytes);
-  folder.lose_power();
-  CHECK(folder.bytes("file").find('x') == kSynced);
+  CHECK(directory.bytes("file").find('x') == kBytes);
+  directory.lose_power();
+  CHECK(directory.bytes("file").find('x') == kSynced);
 }
 
 TEST_CASE("a large file gets all its space at once, and reads as zeros") {
   constexpr std::uint64_t kBytes = 5 << 20;
-  const TemporaryFolder folder;
-  const std::string path = folder.path() + "/file";
+  const TemporaryDirectory directory;
+  const std::string path = directory.path() + "/file";
   DiskFile file(path, FileDescriptor(::open(path.c_str(), O_RDWR | O_CREAT, 0600)));
   REQUIRE(file.fill(kBytes).ok());
   CHECK(file.size() == kBytes);

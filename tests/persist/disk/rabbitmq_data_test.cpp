@@ -4,20 +4,20 @@
 
 #include <filesystem>
 
-#include "tests/persist/disk/temporary_folder.hpp"
+#include "tests/persist/disk/temporary_directory.hpp"
 
 namespace warren::rabbitmq_data_test {
 
 using namespace warren::persist;
 
-TEST_CASE("data of RabbitMQ is found in a node's folder, and from the two folders above it") {
-  const TemporaryFolder top;
+TEST_CASE("data of RabbitMQ is found in a node's directory, and from the two directories above it") {
+  const TemporaryDirectory top;
   const std::string node = top.path() + "/mnesia/rabbit@h";
   std::filesystem::create_directories(node + "/store");
   CHECK(refuse_rabbitmq_data(top.path()).ok());
   std::filesystem::create_directories(node + "/msg_stores");
-  for (const std::string& folder : {node, top.path() + "/mnesia", top.path()}) {
-    const IoResult refused = refuse_rabbitmq_data(folder);
+  for (const std::string& directory : {node, top.path() + "/mnesia", top.path()}) {
+    const IoResult refused = refuse_rabbitmq_data(directory);
     REQUIRE_FALSE(refused.ok());
     CHECK(refused.error().message.starts_with(node + " contains RabbitMQ data"));
   }

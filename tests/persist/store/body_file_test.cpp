@@ -3,7 +3,7 @@
 #include <doctest/doctest.h>
 #include <deque>
 
-#include "tests/persist/memory_folder.hpp"
+#include "tests/persist/memory_directory.hpp"
 #include "tests/persist/store/store_content.hpp"
 
 namespace warren::body_file_test {
@@ -16,8 +16,8 @@ struct TestBodyFile : BodyFile {
   std::deque<SplicedBytes> values = {};
 };
 
-TestBodyFile open(Folder& folder) {
-  auto opened = BodyFile::open(folder);
+TestBodyFile open(Directory& directory) {
+  auto opened = BodyFile::open(directory);
   REQUIRE(opened.ok());
   return {std::move(*opened)};
 }
@@ -42,8 +42,8 @@ std::string read(const BodyFile& bodies, const BodyLocation& at) {
 }  // namespace
 
 TEST_CASE("values of any size can be read after a flush, and small ones share a page") {
-  MemoryFolder folder;
-  TestBodyFile bodies = open(folder);
+  MemoryDirectory directory;
+  TestBodyFile bodies = open(directory);
   std::vector<std::pair<BodyLocation, std::string>> added;
   for (const std::size_t bytes : {0, 1, 2'000, 2'048, 2'049, 4'096, 4'097, 100, 3'000'000, 800'001, 7'000'003, 1'900}) {
     const std::string value = random_bytes(bytes, bytes);
@@ -56,10 +56,10 @@ TEST_CASE("values of any size can be read after a flush, and small ones share a 
 }
 
 TEST_CASE("the space of released values is used again, also after the file is opened again") {
-  MemoryFolder folder;
+  MemoryDirectory directory;
   BodyLocation kept;
   {
-    TestBodyFile bodies = open(folder);
+    TestBodyFile bodies = open(directory);
     const BodyLocation large = add(bodies, random_bytes(50'000, 1));
     const BodyLocation small = add(bodies, "small");
     kept = add(bodies, "kept");
@@ -69,20 +69,20 @@ TEST_CASE("the space of released values is used again, also after the file is op
     bodies.release(small);
     CHECK(bodies.reusable_bytes() == 13 * 4096);
   }
-  TestBodyFile bodies = open(folder);
+  TestBodyFile bodies = open(directory);
   CHECK_FALSE(bodies.restore({kept}));
   CHECK(bodies.reusable_bytes() == 13 * 4096);
-  const std::size_t before = folder.bytes("bodies").size();
+  const std::size_t before = directory.bytes("bodies").size();
   const BodyLocation next = add(bodies, random_bytes(50'000, 2));
   REQUIRE(bodies.flush().ok());
-  CHECK(folder.bytes("bodies").size() == before);
+  CHECK(directory.bytes("bodies").size() == before);
   CHECK(read(bodies, next) == random_bytes(50'000, 2));
   CHECK(read(bodies, kept) == "kept");
 }
 
 TEST_CASE("overlapping values are reported") {
-  MemoryFolder folder;
-  TestBodyFile bodies = open(folder);
+  MemoryDirectory directory;
+  TestBodyFile bodies = open(directory);
   const BodyLocation first{0, 10'000, 0};
   const BodyLocation second{8'192, 5'000, 0};
   const auto overlap = bodies.restore({second, first});
@@ -93,23 +93,23 @@ TEST_CASE("overlapping values are reported") {
 }
 
 TEST_CASE("a corrupt value is not returned, and can be set aside") {
-  MemoryFolder folder;
-  TestBodyFile bodies = open(folder);
+  MemoryDirectory directory;
+  TestBodyFile bodies = open(directory);
   const BodyLocation value = add(bodies, random_bytes(5'000, 1));
   REQUIRE(bodies.flush().ok());
-  folder.bytes("bodies")[700] ^= 1;
+  directory.bytes("bodies")[700] ^= 1;
   CHECK(read(bodies, value) == "(corrupt)");
   CHECK(bodies.quarantine(value).message ==
         "5000 bytes at offset 0 of the store's file bodies are corrupt; copied to damaged-bodies-0");
-  CHECK(folder.bytes("damaged-bodies-0") == folder.bytes("bodies").substr(0, 5'000));
-  folder.bytes("bodies").resize(4'999);
+  CHECK(directory.bytes("damaged-bodies-0") == directory.bytes("bodies").substr(0, 5'000));
+  directory.bytes("bodies").resize(4'999);
   CHECK(read(bodies, value) == "(corrupt)");
 }
 
 TEST_CASE("a failed write is reported by the flush, and the next flush can succeed") {
-  MemoryFolder folder;
-  TestBodyFile bodies = open(folder);
-  folder.fail_from = folder.operations + 2;
+  MemoryDirectory directory;
+  TestBodyFile bodies = open(directory);
+  directory.fail_from = directory.operations + 2;
   const BodyLocation lost = add(bodies, random_bytes(5'000, 1));
   CHECK_FALSE(bodies.flush().ok());
   bodies.release(lost);

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "tests/persist/store/store_content.hpp"
-#include "tests/persist/store/store_folder.hpp"
+#include "tests/persist/store/store_directory.hpp"
 
 namespace warren::store_damage_test {
 
@@ -17,8 +17,8 @@ struct SampleStore {
   StoreContent content;
 
   SampleStore() {
-    StoreFolder folder;
-    const auto store = folder.open_store();
+    StoreDirectory directory;
+    const auto store = directory.open_store();
     Rng rng(1);
     for (int round = 0; round < 20; ++round) {
       StoreBatch batch;
@@ -31,7 +31,7 @@ struct SampleStore {
       REQUIRE(store->commit(batch).ok());
       apply_batch(batch, content);
     }
-    files = folder.files();
+    files = directory.files();
   }
 };
 
@@ -40,17 +40,17 @@ void flip_bit(std::string& bytes, std::uint64_t bit) {
 }
 
 // Opens, changes and opens the store again. Returns what was missing at first.
-StoreContent missing_after(StoreFolder& folder, const StoreContent& expected) {
+StoreContent missing_after(StoreDirectory& directory, const StoreContent& expected) {
   StoreContent missing;
   {
-    const auto store = folder.open_store();
+    const auto store = directory.open_store();
     const StoreContent content = content_of(*store);
     for (const auto& [name, value] : content) REQUIRE(expected.at(name) == value);
     for (const auto& [name, value] : expected)
       if (!content.contains(name)) missing.emplace(name, value);
     REQUIRE(store->commit(batch_of(expected)).ok());
   }
-  const auto store = folder.open_store();
+  const auto store = directory.open_store();
   REQUIRE(store->messages().empty());
   REQUIRE(content_of(*store) == expected);
   return missing;
@@ -75,9 +75,9 @@ TEST_CASE("any damage to one file of the index loses nothing, and the file is ke
       const std::size_t length = rng.below(rng.one_in(2) ? 64 : written);
       bytes.replace(at, length, rng.one_in(2) ? std::string(length, '\0') : random_bytes(length, rng.next()));
     }
-    StoreFolder folder(files);
-    REQUIRE(missing_after(folder, sample.content).empty());
-    for (const auto& [name, kept] : folder.files()) {
+    StoreDirectory directory(files);
+    REQUIRE(missing_after(directory, sample.content).empty());
+    for (const auto& [name, kept] : directory.files()) {
       if (!name.starts_with("damaged-")) continue;
       ++reported;
       CHECK(kept == bytes);
@@ -96,8 +96,8 @@ TEST_CASE("files of the index with different damaged records lose nothing") {
     for (std::size_t at = 0; (at = bytes.find(record->second, at)) != bytes.npos;) flip_bit(bytes, at * 8);
     ++record;
   }
-  StoreFolder folder(files);
-  const auto store = folder.open_store();
+  StoreDirectory directory(files);
+  const auto store = directory.open_store();
   CHECK(store->messages().size() == 2);
   CHECK(*store->scan(StoreTable::catalog, "", [](auto, auto) { return true; }) == 0);
   CHECK(content_of(*store) == sample.content);
@@ -119,8 +119,8 @@ TEST_CASE("damage to the bodies loses only the bodies that it hits") {
       std::fill(bytes.begin() + static_cast<std::ptrdiff_t>(at), bytes.begin() + static_cast<std::ptrdiff_t>(end),
                 '\0');
     }
-    StoreFolder folder(files);
-    for (const auto& [name, value] : missing_after(folder, sample.content)) {
+    StoreDirectory directory(files);
+    for (const auto& [name, value] : missing_after(directory, sample.content)) {
       REQUIRE(name.first == StoreTable::bodies);
       const std::size_t begin = whole.find(value);
       REQUIRE(begin < end);
@@ -134,9 +134,9 @@ TEST_CASE("a missing file of the index is restored, and missing bodies are lost 
   for (const char* name : {"index-0.mdb", "index-1.mdb", "bodies"}) {
     StoreFiles files = sample.files;
     files.erase(name);
-    StoreFolder folder(files);
-    for (const auto& [lost, value] : missing_after(folder, sample.content)) CHECK(lost.first == StoreTable::bodies);
-    CHECK(folder.files().contains(name));
+    StoreDirectory directory(files);
+    for (const auto& [lost, value] : missing_after(directory, sample.content)) CHECK(lost.first == StoreTable::bodies);
+    CHECK(directory.files().contains(name));
   }
 }
 
@@ -149,9 +149,9 @@ TEST_CASE("after damage to all files the store opens, says what is lost, and acc
     StoreFiles files = sample.files;
     for (auto& [name, bytes] : files)
       for (std::uint64_t i = rng.below(200); i-- > 0;) flip_bit(bytes, rng.below(40'000 * 8));
-    StoreFolder folder(files);
+    StoreDirectory directory(files);
     {
-      const auto store = folder.open_store();
+      const auto store = directory.open_store();
       std::uint64_t skipped = 0;
       for (const StoreTable table : {StoreTable::catalog, StoreTable::bodies})
         skipped += *store->scan(table, "", [](auto, auto) { return true; });
@@ -160,7 +160,7 @@ TEST_CASE("after damage to all files the store opens, says what is lost, and acc
       REQUIRE(store->commit(batch_of(sample.content)).ok());
       for (const auto& [name, value] : sample.content) REQUIRE(read_value(*store, name.first, name.second) == value);
     }
-    REQUIRE(folder.open_store()->messages().empty());
+    REQUIRE(directory.open_store()->messages().empty());
   }
   CHECK(reported > 50);
 }

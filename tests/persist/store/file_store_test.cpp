@@ -6,23 +6,23 @@
 #include <thread>
 
 #include "tests/persist/store/store_content.hpp"
-#include "tests/persist/store/store_folder.hpp"
+#include "tests/persist/store/store_directory.hpp"
 
 namespace warren::file_store_test {
 
 using namespace warren::persist;
 
 TEST_CASE("committed values exist after the store is opened again") {
-  StoreFolder folder;
+  StoreDirectory directory;
   const StoreContent content{{{StoreTable::catalog, "queue"}, "one"},
                              {{StoreTable::bodies, "queue"}, random_bytes(200'000, 1)},
                              {{StoreTable::bodies, "small"}, "body"},
                              {{StoreTable::chunks, "empty"}, ""}};
-  CHECK(content_of(*folder.open_store()).empty());
-  CHECK(folder.files().empty());
-  REQUIRE(folder.open_store()->commit(batch_of(content)).ok());
-  folder.replace(folder.synced_files(), {});
-  const auto store = folder.open_store();
+  CHECK(content_of(*directory.open_store()).empty());
+  CHECK(directory.files().empty());
+  REQUIRE(directory.open_store()->commit(batch_of(content)).ok());
+  directory.replace(directory.synced_files(), {});
+  const auto store = directory.open_store();
   CHECK(store->messages().empty());
   CHECK(content_of(*store) == content);
   CHECK(read_value(*store, StoreTable::bodies, "small") == "body");
@@ -30,8 +30,8 @@ TEST_CASE("committed values exist after the store is opened again") {
 }
 
 TEST_CASE("the space of a pinned body is not reused until it is unpinned") {
-  StoreFolder folder;
-  const auto store = folder.open_store();
+  StoreDirectory directory;
+  const auto store = directory.open_store();
   const StoreContent content{{{StoreTable::bodies, "a"}, random_bytes(8192, 1)}};
   REQUIRE(store->commit(batch_of(content)).ok());
   store->pin_bodies();
@@ -42,8 +42,8 @@ TEST_CASE("the space of a pinned body is not reused until it is unpinned") {
 }
 
 TEST_CASE("the last put to a key in a batch wins, and erases are applied before puts") {
-  StoreFolder folder;
-  const auto store = folder.open_store();
+  StoreDirectory directory;
+  const auto store = directory.open_store();
   for (const StoreTable table : {StoreTable::queues, StoreTable::bodies}) {
     REQUIRE(store->commit(batch_of({{{table, "gone"}, "old"}})).ok());
     StoreBatch batch;
@@ -58,8 +58,8 @@ TEST_CASE("the last put to a key in a batch wins, and erases are applied before 
 }
 
 TEST_CASE("scans visit keys in order from a given key until the visitor returns false") {
-  StoreFolder folder;
-  const auto store = folder.open_store();
+  StoreDirectory directory;
+  const auto store = directory.open_store();
   for (const StoreTable table : {StoreTable::meta, StoreTable::bodies}) {
     REQUIRE(store->commit(batch_of({{{table, "d"}, "d"}, {{table, "b"}, "b"}, {{table, "a"}, "a"}})).ok());
     const auto scan = [&](std::string_view from, std::size_t most) {
@@ -81,36 +81,36 @@ TEST_CASE("scans visit keys in order from a given key until the visitor returns 
 }
 
 TEST_CASE("files do not grow while values are replaced") {
-  StoreFolder folder;
-  const auto store = folder.open_store();
+  StoreDirectory directory;
+  const auto store = directory.open_store();
   std::uint64_t bytes = 0;
   for (int round = 0; round < 1'000; ++round) {
     if (round == 250)
-      for (const auto& [name, content] : folder.files()) bytes += content.size();
+      for (const auto& [name, content] : directory.files()) bytes += content.size();
     const std::string key = std::to_string(round % 10);
     const std::string value = random_bytes(static_cast<std::size_t>(round % 10) * 1'000, 1);
     REQUIRE(store->commit(batch_of({{{StoreTable::bodies, key}, value}, {{StoreTable::chunks, key}, value}})).ok());
   }
-  for (const auto& [name, content] : folder.files()) bytes -= std::min<std::uint64_t>(bytes, content.size());
+  for (const auto& [name, content] : directory.files()) bytes -= std::min<std::uint64_t>(bytes, content.size());
   CHECK(bytes == 0);
-  CHECK(folder.files().at("index-0.mdb").size() < 1 << 20);
-  CHECK(folder.files().at("bodies").size() < 200'000);
+  CHECK(directory.files().at("index-0.mdb").size() < 1 << 20);
+  CHECK(directory.files().at("bodies").size() < 200'000);
 }
 
 TEST_CASE("compaction returns the space of erased bodies to the disk") {
-  StoreFolder folder;
+  StoreDirectory directory;
   constexpr std::uint64_t kBytes = 1 << 20;
   const std::string body = random_bytes(kBytes, 1);
   {
-    const auto store = folder.open_store();
+    const auto store = directory.open_store();
     REQUIRE(store->commit(batch_of({{{StoreTable::bodies, "a"}, body}, {{StoreTable::bodies, "b"}, body}})).ok());
     StoreBatch batch;
     batch.erases.push_back({StoreTable::bodies, "a"});
     REQUIRE(store->commit(batch).ok());
     CHECK(store->reusable_bytes() == kBytes);
   }
-  CHECK(folder.open_store()->reusable_bytes() == kBytes);
-  const auto store = folder.open_store({.compact = true});
+  CHECK(directory.open_store()->reusable_bytes() == kBytes);
+  const auto store = directory.open_store({.compact = true});
   CHECK(store->reusable_bytes() < kBytes / 4);
   CHECK(read_value(*store, StoreTable::bodies, "b") == body);
   REQUIRE(store->commit(batch_of({{{StoreTable::bodies, "a"}, body}})).ok());
@@ -118,22 +118,22 @@ TEST_CASE("compaction returns the space of erased bodies to the disk") {
 }
 
 TEST_CASE("a store that is opened for reading changes nothing") {
-  StoreFolder folder;
-  REQUIRE(folder.open_store()->commit(batch_of({{{StoreTable::meta, "a"}, "b"}})).ok());
-  StoreFiles before = folder.files();
+  StoreDirectory directory;
+  REQUIRE(directory.open_store()->commit(batch_of({{{StoreTable::meta, "a"}, "b"}})).ok());
+  StoreFiles before = directory.files();
   before.at("index-0.mdb").resize(100);
-  folder.replace(before, before);
-  const auto store = folder.open_store({.read_only = true});
+  directory.replace(before, before);
+  const auto store = directory.open_store({.read_only = true});
   REQUIRE(store->messages().size() == 1);
   CHECK(store->messages()[0].ends_with("not restored yet: the store is opened for reading only"));
   CHECK(read_value(*store, StoreTable::meta, "a") == "b");
   CHECK_FALSE(store->commit(batch_of({{{StoreTable::meta, "a"}, "c"}})).ok());
-  CHECK(folder.files() == before);
+  CHECK(directory.files() == before);
 }
 
 TEST_CASE("readers beside a writer see complete commits") {
-  StoreFolder folder;
-  const auto store = folder.open_store();
+  StoreDirectory directory;
+  const auto store = directory.open_store();
   const auto write = [&store](int round) {
     const std::string value = std::to_string(round);
     return store

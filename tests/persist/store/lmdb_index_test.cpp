@@ -10,7 +10,7 @@
 #include <optional>
 
 #include "tests/persist/store/store_content.hpp"
-#include "tests/persist/store/store_folder.hpp"
+#include "tests/persist/store/store_directory.hpp"
 
 namespace warren::lmdb_index_test {
 
@@ -39,13 +39,13 @@ StoreContent numbered_records(StoreTable table, int count, std::size_t value_byt
   return content;
 }
 
-// Sums a figure of /proc/self/smaps over the maps of the folder's files.
-std::uint64_t mapped_bytes(const StoreFolder& folder, std::string_view figure) {
+// Sums a figure of /proc/self/smaps over the maps of the directory's files.
+std::uint64_t mapped_bytes(const StoreDirectory& directory, std::string_view figure) {
   std::ifstream maps("/proc/self/smaps");
   std::uint64_t bytes = 0;
   bool is_wanted = false;
   for (std::string line; std::getline(maps, line);) {
-    is_wanted |= line.find(folder.path()) != line.npos;
+    is_wanted |= line.find(directory.path()) != line.npos;
     if (std::exchange(is_wanted, is_wanted && !line.starts_with(figure)) && line.starts_with(figure))
       bytes += std::stoull(line.substr(figure.size())) << 10;
   }
@@ -67,20 +67,20 @@ StoreBatch random_batch(Rng& rng) {
 
 // Commits until a crash, and repeats a failed commit as a node does. `maybe` has the contents with the interrupted
 // batch.
-void commit_until_crash(StoreFolder& folder, Rng& rng, StoreContent& content, StoreContent& maybe) {
+void commit_until_crash(StoreDirectory& directory, Rng& rng, StoreContent& content, StoreContent& maybe) {
   const bool has_errors = rng.one_in(2);
   const bool loses_power = rng.one_in(2);
   std::uint64_t operations_left = rng.below(60);
   std::optional<std::pair<StoreFiles, StoreFiles>> crashed;  // current and synced bytes
-  folder.fails = [&](auto, auto) {
+  directory.fails = [&](auto, auto) {
     if (operations_left-- == 0) {
-      const StoreFiles files = loses_power ? folder.files_after_power_failure() : folder.files();
-      crashed.emplace(files, loses_power ? files : folder.synced_files());
+      const StoreFiles files = loses_power ? directory.files_after_power_failure() : directory.files();
+      crashed.emplace(files, loses_power ? files : directory.synced_files());
     }
     return has_errors && rng.one_in(15);
   };
   {
-    const auto store = folder.open_store();
+    const auto store = directory.open_store();
     const StoreContent found = content_of(*store);
     REQUIRE((found == content || found == maybe));
     // A start without errors makes the contents that it found durable.
@@ -99,8 +99,8 @@ void commit_until_crash(StoreFolder& folder, Rng& rng, StoreContent& content, St
       if (!crashed) content = current = next;
     }
   }
-  folder.fails = [](auto, auto) { return false; };
-  folder.replace(crashed->first, crashed->second);
+  directory.fails = [](auto, auto) { return false; };
+  directory.replace(crashed->first, crashed->second);
 }
 
 }  // namespace
@@ -110,24 +110,24 @@ TEST_CASE("after errors, crashes and power failures the store has exactly the su
   for (std::uint64_t seed = 1; seed <= 60; ++seed) {
     CAPTURE(seed);
     Rng rng(seed);
-    StoreFolder folder;
+    StoreDirectory directory;
     StoreContent content;
     StoreContent maybe;
-    for (int crash = 0; crash < 8; ++crash) commit_until_crash(folder, rng, content, maybe);
+    for (int crash = 0; crash < 8; ++crash) commit_until_crash(directory, rng, content, maybe);
   }
 }
 
 TEST_CASE("a crash during the first commit of a new store is not reported as damage") {
   std::vector<StoreFiles> crashes;
-  StoreFolder folder;
-  folder.fails = [&](auto, auto) {
-    crashes.push_back(folder.files());
+  StoreDirectory directory;
+  directory.fails = [&](auto, auto) {
+    crashes.push_back(directory.files());
     return false;
   };
-  REQUIRE(folder.open_store()->commit(batch_of({{{StoreTable::meta, "a"}, "b"}})).ok());
+  REQUIRE(directory.open_store()->commit(batch_of({{{StoreTable::meta, "a"}, "b"}})).ok());
   REQUIRE(crashes.size() > 4);
   for (const StoreFiles& files : crashes) {
-    StoreFolder restarted(files);
+    StoreDirectory restarted(files);
     const auto store = restarted.open_store();
     const auto damaged = store->scan(StoreTable::meta, "", [](auto, auto) { return true; });
     CHECK(*damaged == 0);
@@ -136,48 +136,48 @@ TEST_CASE("a crash during the first commit of a new store is not reported as dam
 }
 
 TEST_CASE("a commit syncs each file once, and a start of an intact store writes nothing") {
-  StoreFolder folder;
+  StoreDirectory directory;
   const StoreBatch batch = batch_of({{{StoreTable::meta, "a"}, "b"}, {{StoreTable::bodies, "a"}, "b"}});
-  auto store = folder.open_store();
+  auto store = directory.open_store();
   REQUIRE(store->commit(batch).ok());
   std::string calls;
-  folder.fails = [&](auto operation, auto name) {
+  directory.fails = [&](auto operation, auto name) {
     return calls.append(operation).append(" ").append(name) += ", ", false;
   };
   REQUIRE(store->commit(batch).ok());
   CHECK(std::exchange(calls, {}) == "write bodies, sync bodies, sync index-0.mdb, sync index-1.mdb, ");
   store.reset();
-  folder.open_store();
+  directory.open_store();
   CHECK(calls == "sync index-0.mdb, sync index-1.mdb, ");
 }
 
 TEST_CASE("a commit that only one file has counts, and no other one does until both have it") {
-  StoreFolder folder;
-  const auto store = folder.open_store();
+  StoreDirectory directory;
+  const auto store = directory.open_store();
   const auto commit = [&](const char* value) { return store->commit(batch_of({{{StoreTable::meta, "a"}, value}})); };
   REQUIRE(commit("first").ok());
-  folder.fails = [](auto operation, auto name) { return operation == "sync" && name != "index-0.mdb"; };
+  directory.fails = [](auto operation, auto name) { return operation == "sync" && name != "index-0.mdb"; };
   CHECK(commit("second").ok());
   CHECK_FALSE(commit("third").ok());
   CHECK(read_value(*store, StoreTable::meta, "a") == "second");
-  folder.fails = [](auto, auto) { return false; };
+  directory.fails = [](auto, auto) { return false; };
   CHECK(commit("fourth").error().message == "cannot sync");
   CHECK(commit("fourth").ok());
-  CHECK(read_value(*StoreFolder({{"index-1.mdb", folder.files().at("index-1.mdb")}}).open_store(), StoreTable::meta,
-                   "a") == "fourth");
+  CHECK(read_value(*StoreDirectory({{"index-1.mdb", directory.files().at("index-1.mdb")}}).open_store(),
+                   StoreTable::meta, "a") == "fourth");
 }
 
 TEST_CASE("bodies can be erased on a full disk, also after a restart") {
   const auto handler = std::signal(SIGXFSZ, SIG_IGN);
   for (const int records : {100, 1'000, 5'000}) {
-    StoreFolder folder;
+    StoreDirectory directory;
     const StoreContent bodies = numbered_records(StoreTable::bodies, records, 100);
-    REQUIRE(folder.open_store()->commit(batch_of(bodies)).ok());
-    REQUIRE(folder.open_store()->commit(batch_of({{{StoreTable::meta, "a"}, "b"}})).ok());
-    folder.is_full = true;
-    const auto store = folder.open_store();
+    REQUIRE(directory.open_store()->commit(batch_of(bodies)).ok());
+    REQUIRE(directory.open_store()->commit(batch_of({{{StoreTable::meta, "a"}, "b"}})).ok());
+    directory.is_full = true;
+    const auto store = directory.open_store();
     {
-      const ScopedLimit limit(RLIMIT_FSIZE, folder.files().at("index-0.mdb").size());
+      const ScopedLimit limit(RLIMIT_FSIZE, directory.files().at("index-0.mdb").size());
       const IoResult too_large = store->commit(batch_of(numbered_records(StoreTable::catalog, 1'000, 1'000)));
       REQUIRE(too_large.error().kind == IoErrorKind::no_space);
       StoreBatch batch;
@@ -186,7 +186,7 @@ TEST_CASE("bodies can be erased on a full disk, also after a restart") {
         if (batch.erases.size() == 100) REQUIRE(store->commit(std::exchange(batch, {})).ok());
       }
     }
-    CHECK(content_of(*StoreFolder(folder.files()).open_store()).size() == 1);
+    CHECK(content_of(*StoreDirectory(directory.files()).open_store()).size() == 1);
   }
   std::signal(SIGXFSZ, handler);
 }
@@ -194,27 +194,27 @@ TEST_CASE("bodies can be erased on a full disk, also after a restart") {
 TEST_CASE("a file that is damaged while the store is open loses nothing, and is replaced") {
   for (const std::string_view name : kIndexNames)
     for (const char* target : {"the key", "the value"}) {
-      StoreFolder folder;
-      const auto store = folder.open_store();
+      StoreDirectory directory;
+      const auto store = directory.open_store();
       const StoreContent content{{{StoreTable::catalog, "the key"}, "the value"}};
       REQUIRE(store->commit(batch_of(content)).ok());
-      REQUIRE((*folder.open(name))->write(folder.files().at(std::string(name)).find(target), "x").ok());
+      REQUIRE((*directory.open(name))->write(directory.files().at(std::string(name)).find(target), "x").ok());
       CHECK(read_value(*store, StoreTable::catalog, "the key") == "the value");
       const StoreBatch again = batch_of(content);
       REQUIRE((store->commit(again).ok() || store->commit(again).ok()));
-      CHECK(content_of(*StoreFolder(folder.files()).open_store()) == content);
+      CHECK(content_of(*StoreDirectory(directory.files()).open_store()) == content);
     }
 }
 
 TEST_CASE("a large index grows its map, and does not stay in resident memory") {
-  StoreFolder folder;
+  StoreDirectory directory;
   const StoreContent content = numbered_records(StoreTable::chunks, 20'000, 400);
-  REQUIRE(folder.open_store()->commit(batch_of(content)).ok());
-  const auto store = folder.open_store();
+  REQUIRE(directory.open_store()->commit(batch_of(content)).ok());
+  const auto store = directory.open_store();
   CHECK(content_of(*store) == content);
-  CHECK(mapped_bytes(folder, "Size:") > 16 << 20);
-  CHECK(mapped_bytes(folder, "Size:") < 64 << 20);
-  CHECK(mapped_bytes(folder, "Rss:") < 1 << 20);
+  CHECK(mapped_bytes(directory, "Size:") > 16 << 20);
+  CHECK(mapped_bytes(directory, "Size:") < 64 << 20);
+  CHECK(mapped_bytes(directory, "Rss:") < 1 << 20);
 }
 
 TEST_CASE("a lack of address space is an error that names the limit") {
@@ -223,10 +223,10 @@ TEST_CASE("a lack of address space is an error that names the limit") {
 }
 
 TEST_CASE("a store of an older or a newer version is refused, and stays as it is") {
-  StoreFolder older(StoreFiles{{"index-0", "a log"}});
+  StoreDirectory older(StoreFiles{{"index-0", "a log"}});
   CHECK(FileStore::open(older, older.path(), {}).error().kind == IoErrorKind::foreign);
 
-  StoreFolder written;
+  StoreDirectory written;
   REQUIRE(written.open_store()->commit(batch_of({{{StoreTable::meta, "a"}, "b"}})).ok());
   IndexSummary summary{.sequence = 1};
   summary.add(seal_record("\1a", "b"));
@@ -236,7 +236,7 @@ TEST_CASE("a store of an older or a newer version is refused, and stays as it is
   StoreFiles files = written.files();
   std::string& bytes = files.at("index-1.mdb");
   bytes.replace(bytes.find(sealed), sealed.size(), seal_record(kSummaryKey, value));
-  StoreFolder newer(files);
+  StoreDirectory newer(files);
   CHECK(FileStore::open(newer, newer.path(), {}).error().kind == IoErrorKind::foreign);
   CHECK(newer.files() == files);
 }

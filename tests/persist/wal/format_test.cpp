@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "persist/wal/writer.hpp"
-#include "tests/persist/memory_folder.hpp"
+#include "tests/persist/memory_directory.hpp"
 #include "tests/persist/wal/random_wal.hpp"
 
 namespace warren::format_test {
@@ -57,16 +57,16 @@ TEST_CASE("a segment has the documented bytes") {
 }
 
 TEST_CASE("a writer leaves the documented bytes") {
-  MemoryFolder folder;
-  WalWriter writer = open_writer(folder, small_settings());
+  MemoryDirectory directory;
+  WalWriter writer = open_writer(directory, small_settings());
   append(writer, "first");
   sync(writer);
   append(writer, "second one");
-  CHECK(folder.files.begin()->first == "3.0");
-  CHECK(hex(folder.bytes("3.0").substr(0, 64)) ==
+  CHECK(directory.files.begin()->first == "3.0");
+  CHECK(hex(directory.bytes("3.0").substr(0, 64)) ==
         "57415252454e4a4c 0000000290558ad1 0000000000000001 0000000000000000 "
         "0000000000000000 73f83594295970c6 0000000300000000 0000000000000000");
-  CHECK(hex(folder.bytes("3.0").substr(4096, 112)) ==
+  CHECK(hex(directory.bytes("3.0").substr(4096, 112)) ==
         "73f835941b3ebd86 0da76c3e00000005 0000000000000001 0000000000000000 "
         "0000000000000000 6669727374000000 73f835945210825f 38b3b1020000000a "
         "0000000000000001 0000000000000030 0000000000000030 7365636f6e64206f "

@@ -28,9 +28,9 @@ struct WalContent {
   WalReport report;
 };
 
-inline WalContent read_all(Folder& folder, WalStart start = {}, std::uint32_t shard = 3) {
+inline WalContent read_all(Directory& directory, WalStart start = {}, std::uint32_t shard = 3) {
   WalContent back;
-  auto report = read_wal(folder, shard, start, [&](BatchLocation place, std::string_view payload) {
+  auto report = read_wal(directory, shard, start, [&](BatchLocation place, std::string_view payload) {
     back.locations.push_back(place);
     back.payloads.emplace_back(payload);
   });
@@ -39,8 +39,8 @@ inline WalContent read_all(Folder& folder, WalStart start = {}, std::uint32_t sh
   return back;
 }
 
-inline WalWriter open_writer(Folder& folder, const WalSettings& settings, WalStart start = {}) {
-  auto writer = WalWriter::open(folder, settings, read_all(folder, start, settings.shard).report.tail);
+inline WalWriter open_writer(Directory& directory, const WalSettings& settings, WalStart start = {}) {
+  auto writer = WalWriter::open(directory, settings, read_all(directory, start, settings.shard).report.tail);
   REQUIRE(writer.ok());
   return std::move(*writer);
 }

@@ -9,7 +9,7 @@
 #include "base/rng.hpp"
 #include "persist/wal/reader.hpp"
 #include "persist/wal/writer.hpp"
-#include "tests/persist/memory_folder.hpp"
+#include "tests/persist/memory_directory.hpp"
 #include "tests/persist/wal/random_wal.hpp"
 
 namespace warren::random_life_test {
@@ -83,22 +83,22 @@ class RandomWalRun {
   }
 
   void add_recycled_segment() {
-    for (const std::string& name : writer_->take_obsolete_files()) (void)folder_.remove(name);
-    if (auto order = writer_->preallocation()) writer_->add_preallocated(order->create(folder_));
+    for (const std::string& name : writer_->take_obsolete_files()) (void)directory_.remove(name);
+    if (auto order = writer_->preallocation()) writer_->add_preallocated(order->create(directory_));
   }
 
   void schedule_error() {
-    folder_.fail_from = folder_.operations + 1 + rng_.below(5);
-    folder_.fail_count = 1 + rng_.below(4);
+    directory_.fail_from = directory_.operations + 1 + rng_.below(5);
+    directory_.fail_count = 1 + rng_.below(4);
   }
 
   void restart() {
-    folder_.fail_from = 0;
+    directory_.fail_from = 0;
     const std::uint64_t durable = writer_->durable_lsn();
     writer_.reset();
     sync_task_.reset();
     if (rng_.one_in(2)) lose_power();
-    const WalContent back = read_all(folder_, start_);
+    const WalContent back = read_all(directory_, start_);
     REQUIRE(back.report.damage.empty());
     REQUIRE(back.payloads.size() <= batches_.size());
     for (std::size_t i = 0; i < batches_.size(); ++i) {
@@ -119,15 +119,15 @@ class RandomWalRun {
     WalSettings settings = small_settings();
     settings.salt_seed = rng_.next();
     settings.first_segment_bytes = delegates_files_ ? settings.segment_bytes : 0;
-    writer_.emplace(open_writer(folder_, settings, start_));
+    writer_.emplace(open_writer(directory_, settings, start_));
     writer_->delegate_files(delegates_files_);
     const std::size_t spare = std::max<std::size_t>(writer_->recycled_segments(), delegates_files_ ? 1 : 0);
-    REQUIRE(folder_.files.size() == writer_->live_files().size() + spare);
+    REQUIRE(directory_.files.size() == writer_->live_files().size() + spare);
   }
 
   // Each sector that was not synced keeps its old or its new bytes.
   void lose_power() {
-    for (auto& [name, content] : folder_.files) {
+    for (auto& [name, content] : directory_.files) {
       content->synced.resize(content->bytes.size());
       for (std::size_t at = 0; at < content->bytes.size(); at += kSectorBytes)
         if (rng_.one_in(2)) content->bytes.replace(at, kSectorBytes, content->synced, at, kSectorBytes);
@@ -137,7 +137,7 @@ class RandomWalRun {
 
   Rng rng_;
   bool delegates_files_;
-  MemoryFolder folder_;
+  MemoryDirectory directory_;
   std::optional<WalWriter> writer_;
   std::optional<SyncTask> sync_task_;
   IoResult sync_result_ = Done{};

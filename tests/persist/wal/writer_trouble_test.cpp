@@ -6,7 +6,7 @@
 
 #include "persist/wal/reader.hpp"
 #include "persist/wal/writer.hpp"
-#include "tests/persist/memory_folder.hpp"
+#include "tests/persist/memory_directory.hpp"
 #include "tests/persist/wal/random_wal.hpp"
 
 namespace warren::writer_trouble_test {
@@ -23,7 +23,7 @@ struct WriterRun {
 };
 
 // Appends batches of several sizes without releasing any, syncs now and then, and retries after errors.
-WriterRun run_writer(MemoryFolder& folder, WalWriter& writer) {
+WriterRun run_writer(MemoryDirectory& directory, WalWriter& writer) {
   WriterRun life;
   for (int i = 0; i < 30; ++i) {
     life.written.push_back(numbered_payload(i, i == 17 ? 20'000 : 50 + static_cast<std::size_t>(i % 5) * 600));
@@ -34,14 +34,14 @@ WriterRun run_writer(MemoryFolder& folder, WalWriter& writer) {
       (void)writer.retry();
     }
   }
-  (void)folder;
+  (void)directory;
   life.durable = writer.durable_lsn();
   return life;
 }
 
 // The batches read must be a prefix of those written and include all durable ones.
-void check_recovered(MemoryFolder& folder, const WriterRun& life) {
-  const WalContent back = read_all(folder);
+void check_recovered(MemoryDirectory& directory, const WriterRun& life) {
+  const WalContent back = read_all(directory);
   REQUIRE(back.payloads.size() <= life.written.size());
   REQUIRE(std::equal(back.payloads.begin(), back.payloads.end(), life.written.begin()));
   std::size_t durable = 0;
@@ -57,18 +57,18 @@ TEST_CASE("whichever operation fails, no durable batch is lost and a retry write
   for (const std::uint64_t failures : {1, 2, 5, 1'000'000}) {
     bool failed = true;
     for (std::uint64_t n = 1; failed; ++n) {
-      MemoryFolder folder;
-      WalWriter writer = open_writer(folder, small_settings());
-      folder.operations = 0;
-      folder.fail_from = n;
-      folder.fail_count = failures;
-      WriterRun life = run_writer(folder, writer);
-      failed = folder.operations >= n;
-      folder.fail_from = 0;
+      MemoryDirectory directory;
+      WalWriter writer = open_writer(directory, small_settings());
+      directory.operations = 0;
+      directory.fail_from = n;
+      directory.fail_count = failures;
+      WriterRun life = run_writer(directory, writer);
+      failed = directory.operations >= n;
+      directory.fail_from = 0;
 
-      MemoryFolder killed = folder.copy();
+      MemoryDirectory killed = directory.copy();
       check_recovered(killed, life);
-      MemoryFolder dark = folder.copy();
+      MemoryDirectory dark = directory.copy();
       dark.lose_power();
       check_recovered(dark, life);
 
@@ -76,23 +76,23 @@ TEST_CASE("whichever operation fails, no durable batch is lost and a retry write
       CHECK_FALSE(writer.error().has_value());
       sync(writer);
       REQUIRE(writer.durable_lsn() == life.lsns.back());
-      folder.lose_power();
-      REQUIRE(read_all(folder).payloads == life.written);
+      directory.lose_power();
+      REQUIRE(read_all(directory).payloads == life.written);
       life.durable = writer.durable_lsn();
-      check_recovered(folder, life);
-      REQUIRE(folder.files.size() < 40);
+      check_recovered(directory, life);
+      REQUIRE(directory.files.size() < 40);
     }
   }
 }
 
 TEST_CASE("without disk space batches stay in memory, and are written when there is space again") {
-  MemoryFolder folder;
-  folder.fail_kind = IoErrorKind::no_space;
-  WalWriter writer = open_writer(folder, small_settings());
+  MemoryDirectory directory;
+  directory.fail_kind = IoErrorKind::no_space;
+  WalWriter writer = open_writer(directory, small_settings());
   append(writer, "one");
   sync(writer);
-  folder.fail_from = folder.operations + 1;
-  folder.fail_count = 1'000'000;
+  directory.fail_from = directory.operations + 1;
+  directory.fail_count = 1'000'000;
   const AppendResult first = append(writer, numbered_payload(2, 7000));
   REQUIRE(writer.error().has_value());
   CHECK(writer.error()->kind == IoErrorKind::no_space);
@@ -102,23 +102,23 @@ TEST_CASE("without disk space batches stay in memory, and are written when there
   const AppendResult second = append(writer, "three");
   CHECK(second.location.lsn == first.location.lsn + 48);
   CHECK(writer.durable_lsn() < first.location.lsn);
-  CHECK(folder.files.size() == 1);
-  folder.fail_from = 0;
+  CHECK(directory.files.size() == 1);
+  directory.fail_from = 0;
   CHECK(writer.retry().ok());
   CHECK(writer.durable_lsn() < first.location.lsn);
   sync(writer);
   CHECK(writer.durable_lsn() == second.location.lsn);
-  folder.lose_power();
-  CHECK(read_all(folder).payloads == std::vector<std::string>{"one", numbered_payload(2, 7000), "three"});
+  directory.lose_power();
+  CHECK(read_all(directory).payloads == std::vector<std::string>{"one", numbered_payload(2, 7000), "three"});
 }
 
 TEST_CASE("after a failed sync its bytes are written again instead of synced again") {
-  MemoryFolder folder;
-  WalWriter writer = open_writer(folder, small_settings());
+  MemoryDirectory directory;
+  WalWriter writer = open_writer(directory, small_settings());
   append(writer, "one");
   SyncTask work = writer.begin_sync();
   append(writer, "two");
-  folder.fail_from = folder.operations + 1;
+  directory.fail_from = directory.operations + 1;
   IoResult outcome = work.run();
   REQUIRE_FALSE(outcome.ok());
   writer.finish_sync(std::move(work), std::move(outcome));
@@ -129,97 +129,97 @@ TEST_CASE("after a failed sync its bytes are written again instead of synced aga
   CHECK(writer.durable_lsn() == 0);
   sync(writer);
   CHECK(writer.durable_lsn() == writer.next_lsn());
-  folder.lose_power();
-  CHECK(read_all(folder).payloads == std::vector<std::string>{"one", "two"});
+  directory.lose_power();
+  CHECK(read_all(directory).payloads == std::vector<std::string>{"one", "two"});
 }
 
 TEST_CASE("a sync that began before a retry does not make the rewritten batches durable") {
-  MemoryFolder folder;
-  WalWriter writer = open_writer(folder, small_settings());
+  MemoryDirectory directory;
+  WalWriter writer = open_writer(directory, small_settings());
   append(writer, "one");
   SyncTask work = writer.begin_sync();
-  folder.fail_from = folder.operations + 1;
+  directory.fail_from = directory.operations + 1;
   append(writer, "two");
   REQUIRE(writer.error().has_value());
   CHECK(writer.retry().ok());
   writer.finish_sync(std::move(work), Done{});
   CHECK(writer.durable_lsn() == 0);
   sync(writer);
-  folder.lose_power();
-  CHECK(read_all(folder).payloads == std::vector<std::string>{"one", "two"});
+  directory.lose_power();
+  CHECK(read_all(directory).payloads == std::vector<std::string>{"one", "two"});
 }
 
 TEST_CASE("opening a writer syncs the batches that a killed process left unsynced") {
-  MemoryFolder folder;
+  MemoryDirectory directory;
   {
-    WalWriter writer = open_writer(folder, small_settings());
+    WalWriter writer = open_writer(directory, small_settings());
     append(writer, "left");
   }
-  WalWriter writer = open_writer(folder, small_settings());
+  WalWriter writer = open_writer(directory, small_settings());
   CHECK(writer.durable_lsn() == writer.next_lsn());
-  folder.lose_power();
-  CHECK(read_all(folder).payloads == std::vector<std::string>{"left"});
+  directory.lose_power();
+  CHECK(read_all(directory).payloads == std::vector<std::string>{"left"});
 }
 
 TEST_CASE("opening a writer fails if that sync fails") {
-  MemoryFolder folder;
+  MemoryDirectory directory;
   {
-    WalWriter writer = open_writer(folder, small_settings());
+    WalWriter writer = open_writer(directory, small_settings());
     append(writer, "left");
   }
-  WalTail tail = read_all(folder).report.tail;
-  folder.fail_from = folder.operations + 2;
-  const auto writer = WalWriter::open(folder, small_settings(), std::move(tail));
+  WalTail tail = read_all(directory).report.tail;
+  directory.fail_from = directory.operations + 2;
+  const auto writer = WalWriter::open(directory, small_settings(), std::move(tail));
   REQUIRE_FALSE(writer.ok());
   CHECK(writer.error().message == "cannot sync");
 }
 
 TEST_CASE("retries on a broken disk do not accumulate files") {
-  MemoryFolder folder;
-  WalWriter writer = open_writer(folder, small_settings());
+  MemoryDirectory directory;
+  WalWriter writer = open_writer(directory, small_settings());
   append(writer, "one");
   sync(writer);
   for (int i = 0; i < 50; ++i) {
     append(writer, "two");
-    folder.fail_from = folder.operations + 1;
+    directory.fail_from = directory.operations + 1;
     sync(writer);
     REQUIRE(writer.error().has_value());
     CHECK(writer.retry().ok());
   }
-  CHECK(folder.files.size() <= 3);
+  CHECK(directory.files.size() <= 3);
   sync(writer);
-  folder.lose_power();
-  CHECK(read_all(folder).payloads.size() == 51);
+  directory.lose_power();
+  CHECK(read_all(directory).payloads.size() == 51);
 }
 
 TEST_CASE("start_writeback does nothing after an error") {
-  MemoryFolder folder;
-  WalWriter writer = open_writer(folder, small_settings());
+  MemoryDirectory directory;
+  WalWriter writer = open_writer(directory, small_settings());
   append(writer, "lies there");
-  folder.fail_from = folder.operations + 1;
+  directory.fail_from = directory.operations + 1;
   append(writer, "is kept");
   REQUIRE(writer.error().has_value());
   writer.start_writeback();
-  CHECK(folder.written_back.empty());
+  CHECK(directory.written_back.empty());
 }
 
 TEST_CASE("a writer that delegates its files lets a segment grow until the next one is ready") {
-  MemoryFolder folder;
+  MemoryDirectory directory;
   WalSettings settings = small_settings();
   settings.first_segment_bytes = settings.segment_bytes;
-  WalWriter writer = open_writer(folder, settings);
+  WalWriter writer = open_writer(directory, settings);
   writer.delegate_files(true);
   for (int i = 0; i < 5; ++i) append(writer, numbered_payload(i, 20'000));
-  CHECK(folder.files.size() == 1);
-  CHECK(read_all(folder).payloads.size() == 5);
+  CHECK(directory.files.size() == 1);
+  CHECK(read_all(directory).payloads.size() == 5);
 
   SUBCASE("and leaves the removal of the grown file to its caller") {
     const std::string grown = writer.live_files().front().name;
-    writer.add_preallocated(writer.preallocation()->create(folder));
+    writer.add_preallocated(writer.preallocation()->create(directory));
     CHECK(append(writer, "next").new_segment);
     sync(writer);
     writer.recycle_before(writer.segment());
-    CHECK(folder.files.size() == 2);
+    CHECK(directory.files.size() == 2);
     CHECK(writer.take_obsolete_files() == std::vector{grown});
   }
   SUBCASE("but not when the disk is full") {
@@ -228,25 +228,25 @@ TEST_CASE("a writer that delegates its files lets a segment grow until the next 
     append(writer, "next");
     REQUIRE(writer.error());
     CHECK(writer.error()->kind == IoErrorKind::no_space);
-    writer.add_preallocated(writer.preallocation()->create(folder));
+    writer.add_preallocated(writer.preallocation()->create(directory));
     CHECK(writer.retry().ok());
-    CHECK(read_all(folder).payloads.size() == 6);
+    CHECK(read_all(directory).payloads.size() == 6);
   }
 }
 
 TEST_CASE("a writer that delegates its files needs none of the old bytes of a page") {
-  MemoryFolder folder;
+  MemoryDirectory directory;
   WalSettings settings = small_settings(3 * 4096);
   settings.first_segment_bytes = settings.segment_bytes;
-  WalWriter writer = open_writer(folder, settings);
+  WalWriter writer = open_writer(directory, settings);
   writer.delegate_files(true);
-  std::string& bytes = folder.files.begin()->second->bytes;
+  std::string& bytes = directory.files.begin()->second->bytes;
   std::ranges::fill(bytes, '#');
   for (int i = 0; i < 6; ++i) {
     append(writer, numbered_payload(i, 600));
     CHECK(bytes.find("########") % 4096 == 0);
   }
-  CHECK(read_all(folder).payloads.size() == 6);
+  CHECK(read_all(directory).payloads.size() == 6);
 }
 
 }  // namespace warren::writer_trouble_test

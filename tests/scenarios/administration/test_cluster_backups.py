@@ -76,7 +76,7 @@ def check_restored(node, confirmed, keys, due_at):
 
 def test_five_nodes_under_load_are_restored_into_three_and_into_one(cluster):
     """One backup has all types of queues, and every confirmed message while dead letters pass between the nodes."""
-    config, backup = cluster.folder / "paged.conf", cluster.folder / "backup"
+    config, backup = cluster.directory / "paged.conf", cluster.directory / "backup"
     config.write_text("queue_hot_memory.absolute = 256KiB\n")
     members = cluster.form("disc", "disc", "disc", "disc", "ram", options=("--config", str(config), "--shards", "2"))
     declare_hops(members)
@@ -99,7 +99,7 @@ def test_five_nodes_under_load_are_restored_into_three_and_into_one(cluster):
         assert f"/\t{row}" in listing
     alone = cluster.node("alone", "--shards", "3")
     for node in (alone, x):
-        node.ctl("restore", backup, node.folder / "data", output="under any name")
+        node.ctl("restore", backup, node.directory / "data", output="under any name")
     check_restored(alone.start().restart(), confirmed, keys, due_at)
     alone.end()
     x.start("--shards", "1", *cluster.configured(PROMPT_REPAIR))
@@ -113,16 +113,16 @@ def test_five_nodes_under_load_are_restored_into_three_and_into_one(cluster):
 def test_a_backup_names_the_queues_that_it_would_lack(cluster):
     """Without the only copy of a queue a backup fails and leaves nothing; without one of several it is complete."""
     a, b, c = cluster.form("disc", "disc", "disc")
-    backup = cluster.folder / "backup"
+    backup = cluster.directory / "backup"
     c.declare(queue="plain", durable=True)
     c.declare(queue="safe", durable=True, arguments=QUORUM)
     fill(c, numbered(7), "safe")
-    text = a.ctl("backup", "--node-only", cluster.folder / "copy", output="not a backup of the cluster")
+    text = a.ctl("backup", "--node-only", cluster.directory / "copy", output="not a backup of the cluster")
     assert "queue 'plain' in vhost '/'" in text
     c.kill()
     text = a.ctl("backup", backup, exit_code=69, output=f"{c.name}, is down:\n  queue 'plain' in vhost '/'")
     assert "'safe'" not in text and not backup.exists()
-    partial = cluster.folder / "partial"
+    partial = cluster.directory / "partial"
     text = a.ctl("backup", "--skip-unavailable", partial, output="Queues: 1. Messages: 7.\nThe messages of the following")
     assert "queue 'plain'" in text and "queue 'plain'" in a.ctl("restore", partial)
     a.ctl("restore_queue", partial, "plain", "--dry-run", exit_code=65, output="contains no complete replica")

@@ -40,10 +40,10 @@ def test_a_node_that_is_down_is_named_while_it_may_run(cluster):
 def test_unknown_components_cause_warnings(cluster):
     """An imported parameter of a plugin that Warren lacks causes a warning of the command, and in the log."""
     node = cluster.node("a").start()
-    (cluster.folder / "d.json").write_text(
+    (cluster.directory / "d.json").write_text(
         json.dumps({"parameters": [{"vhost": "/", "component": "other", "name": "u", "value": {}}]})
     )
-    done = node.run_ctl(BUILD, ("import_definitions", cluster.folder / "d.json"), 60)
+    done = node.run_ctl(BUILD, ("import_definitions", cluster.directory / "d.json"), 60)
     warning = "'u' in vhost '/' is stored, but has no effect"
     assert (done.returncode, warning in done.stderr) == (0, True), done.stderr
     wait_for(lambda: warning in node.log())

@@ -43,8 +43,8 @@ def test_restore_counts_what_a_full_queue_has_accepted(cluster):
     node.declare(queue="m", durable=True)
     node.declare(queue="short", durable=True, arguments={"x-max-length": 10})
     fill(node, BODIES)
-    node.ctl("backup", cluster.folder / "backup")
-    node.ctl("restore_queue", cluster.folder / "backup", "m", "--to-queue", "short", exit_code=65, output="append\t10")
+    node.ctl("backup", cluster.directory / "backup")
+    node.ctl("restore_queue", cluster.directory / "backup", "m", "--to-queue", "short", exit_code=65, output="append\t10")
     assert drained(node, "short") == BODIES[:10], "the messages"
 
 

@@ -7,7 +7,7 @@ from tests.support.operated import operated
 
 
 def save(cluster, content):
-    path = cluster.folder / "definitions.json"
+    path = cluster.directory / "definitions.json"
     path.write_bytes(content if isinstance(content, bytes) else json.dumps(content).encode())
     return path
 

@@ -153,7 +153,7 @@ def test_inspection_needs_permissions_and_known_arguments(cluster):
     api.node.ctl(
         "purge_messages", "dead", "--body", "nothing", "--body", "x", exit_code=64, output="--body was given twice"
     )
-    api.post("operations", {"operation": "backup", "arguments": {"directory": str(cluster.folder / "x")}}, 401)
+    api.post("operations", {"operation": "backup", "arguments": {"directory": str(cluster.directory / "x")}}, 401)
     assert depth(api.node, "dead") == 3
 
 

@@ -10,12 +10,12 @@ from tests.support.clients import PERSISTENT, confirming
 from tests.support.mirrored import drained, fill, numbered
 
 
-def digests(folder):
-    return {path: hashlib.md5(path.read_bytes()).digest() for path in folder.rglob("*") if path.is_file()}
+def digests(directory):
+    return {path: hashlib.md5(path.read_bytes()).digest() for path in directory.rglob("*") if path.is_file()}
 
 
 def test_a_deleted_queue_returns_with_its_bindings_and_unchanged_messages(cluster):
-    node, backup = cluster.node("a").start(), cluster.folder / "backup"
+    node, backup = cluster.node("a").start(), cluster.directory / "backup"
     channel = confirming(node.channel())
     channel.exchange("direct", exchange="shop", durable=True)
     channel.bind(channel.queue(queue="m", durable=True, arguments={"x-queue-type": "quorum"}), "shop", "order")
@@ -49,22 +49,22 @@ def test_a_queue_returns_from_the_directory_of_a_forgotten_node(cluster, kind):
     fill(c, bodies[:-1])
     assert c.channel().get("m").body == bodies[0]
     fill(c, bodies[-1:])
-    a.ctl("restore_queue", c.folder / "data", "m", exit_code=65, output="a node is running in")
+    a.ctl("restore_queue", c.directory / "data", "m", exit_code=65, output="a node is running in")
     c.kill()
     cluster.await_running(a, b)
     a.ctl("forget_cluster_node", "--accept-loss", c.name)
 
-    before = digests(c.folder / "data")
+    before = digests(c.directory / "data")
     gap = {"exit_code": 65, "output": "without its bindings and arguments"} if kind == "ram" else {}
-    a.ctl("restore_queue", c.folder / "data", "m", **gap)
+    a.ctl("restore_queue", c.directory / "data", "m", **gap)
     assert drained(b) == bodies[1:]
-    assert digests(c.folder / "data") == before
+    assert digests(c.directory / "data") == before
     b.stop()
-    a.ctl("restore_queue", b.folder / "data", "m", "--dry-run", exit_code=65, output="contains no complete replica")
+    a.ctl("restore_queue", b.directory / "data", "m", "--dry-run", exit_code=65, output="contains no complete replica")
 
 
 def test_a_vhost_is_restored_under_another_name(cluster):
-    node, backup = cluster.node("a").start(), cluster.folder / "backup"
+    node, backup = cluster.node("a").start(), cluster.directory / "backup"
     node.ctl("set_policy", "short", "^m$", '{"max-length": 100}')
     node.declare(queue="m", durable=True, arguments={"x-max-priority": 2})
     node.declare(queue="log", durable=True, arguments={"x-queue-type": "stream"})
@@ -79,7 +79,7 @@ def test_a_vhost_is_restored_under_another_name(cluster):
 
 
 def test_a_restore_that_lacks_messages_fails_and_says_why(cluster):
-    node, backup = cluster.node("a").start(), cluster.folder / "backup"
+    node, backup = cluster.node("a").start(), cluster.directory / "backup"
     node.declare(queue="m", durable=True)
     node.declare(queue="small", durable=True, arguments={"x-max-length": 5, "x-overflow": "reject-publish"})
     bodies = [body.ljust(1000, b".") for body in numbered(200)]
@@ -100,7 +100,7 @@ def test_a_restore_that_lacks_messages_fails_and_says_why(cluster):
 
 
 def test_a_dead_letter_whose_headers_exceed_a_frame_is_restored(cluster):
-    node, backup = cluster.node("a").start(), cluster.folder / "backup"
+    node, backup = cluster.node("a").start(), cluster.directory / "backup"
     channel = confirming(node.channel())
     channel.queue(queue="dead", durable=True)
     channel.queue(queue="source", arguments={"x-max-length": 0, "x-dead-letter-exchange": "", "x-dead-letter-routing-key": "dead"})

@@ -158,10 +158,10 @@ def test_exports_and_backups_keep_the_controls(cluster):
         assert a.queues(columns=columns) == [before]
         a.declare(queue="q", durable=True, arguments={"x-max-length": 5})
 
-    a.ctl("export_definitions", cluster.folder / "definitions.json")
-    a.ctl("backup", cluster.folder / "backup")
+    a.ctl("export_definitions", cluster.directory / "definitions.json")
+    a.ctl("backup", cluster.directory / "backup")
     a.ctl("delete_queue", "q")
-    a.ctl("import_definitions", cluster.folder / "definitions.json")
+    a.ctl("import_definitions", cluster.directory / "definitions.json")
     check()
-    restore(a, cluster.folder / "backup").start()
+    restore(a, cluster.directory / "backup").start()
     check()

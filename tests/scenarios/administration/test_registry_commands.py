@@ -33,7 +33,7 @@ def edits(node, name, *options):
 
 def configure(node, *lines):
     """Appends settings for the next start."""
-    with open(node.folder / "rabbitmq.conf", "a") as config:
+    with open(node.directory / "rabbitmq.conf", "a") as config:
         print(*lines, sep="\n", file=config)
 
 
@@ -134,7 +134,7 @@ def test_definitions_have_the_registry(cluster):
     """An export has all but ephemeral instances; an invalid or equal import changes nothing; a new node loads the
     file."""
     api = with_registry(cluster, "registry.values_max = 400\n")
-    node, file = api.node, cluster.folder / "definitions.json"
+    node, file = api.node, cluster.directory / "definitions.json"
     assert "registry" not in api.get("definitions")
     node.ctl("add_vhost", "v")
     node.ctl("set_config", "-p", "v", "--type", "yaml", "--", "app", TEXT)
@@ -160,7 +160,7 @@ def test_definitions_have_the_registry(cluster):
     node.ctl("import_definitions", file)
     assert edits(node, "app", "-p", "v") == ["created"]
     node.stop()
-    (node.folder / "data").rename(node.folder / "former")
+    (node.directory / "data").rename(node.directory / "former")
     configure(node, f"load_definitions = {file}")
     node.start().restart()
     assert api.get("definitions")["registry"] == exported
@@ -172,9 +172,9 @@ def test_a_backup_has_values_and_their_history(cluster):
     node = with_registry(cluster).node
     for text in ("first", "second"):
         node.ctl("set_config", "app", text)
-    node.ctl("backup", cluster.folder / "backup")
+    node.ctl("backup", cluster.directory / "backup")
     node.ctl("set_config", "app", "third")
-    restore(node, cluster.folder / "backup").start()
+    restore(node, cluster.directory / "backup").start()
     assert (node.ctl("get_config", "app"), edits(node, "app")) == ("second", ["changed", "created"])
     node.ctl("rollback_config", "app", node.rows("config_history", "app")[0]["entry"])
     assert node.ctl("get_config", "app") == "first"

@@ -17,7 +17,7 @@ def test_the_store_is_lmdb(cluster):
     node = cluster.node("a").start()
     assert "/liblmdb.so" in pathlib.Path(f"/proc/{node.process.pid}/maps").read_text()
     node.declare(queue="in.the.store", durable=True)
-    files = [node.folder / "data" / "store" / f"index-{copy}.mdb" for copy in (0, 1)]
+    files = [node.directory / "data" / "store" / f"index-{copy}.mdb" for copy in (0, 1)]
     wait_for(lambda: all(file.exists() and b"in.the.store" in file.read_bytes() for file in files), what="the commit")
     node.end()
     for file in files:

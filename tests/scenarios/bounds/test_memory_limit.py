@@ -20,7 +20,7 @@ def test_nodes_stay_within_their_memory_limit(cluster, shards):
     require_permission("create cgroups", "test", "-w", MEMORY_GROUPS)
     nodes = [cluster.node(name, "--shards", str(shards)) for name in "abc"]
     for node in nodes:
-        node.prefix = cluster.cleanup.enter_context(memory_group(f"{cluster.folder.name}-{node.short}", LIMIT_BYTES))
+        node.prefix = cluster.cleanup.enter_context(memory_group(f"{cluster.directory.name}-{node.short}", LIMIT_BYTES))
         node.start(*(["--join", f"localhost:{nodes[0].cluster_port}"] if node is not nodes[0] else []))
     cluster.await_running(*nodes)
     bystander = cluster.cleanup.enter_context(Bystander(nodes))

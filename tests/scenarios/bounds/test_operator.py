@@ -71,7 +71,7 @@ def test_definitions_of_a_vhost_are_limited_by_default(cluster):
 
 
 def test_doctor_warns_of_a_short_cluster_secret(cluster):
-    secret = cluster.folder / "secret"
+    secret = cluster.directory / "secret"
     secret.touch(mode=0o600)
     secret.write_text("short\n")
     assert len(find(cluster.node("a", "--cluster-secret-file", str(secret)).start(), "secret_short")) == 1

@@ -6,7 +6,7 @@ from tests.support.waiting import wait_for
 
 def test_watermark_follows_the_memory_of_the_container(cluster):
     require_permission("mount file systems", "unshare", "--mount", "true")
-    summary = cluster.folder / "meminfo"
+    summary = cluster.directory / "meminfo"
     summary.write_text(f"MemTotal: {1000 << 10} kB\n")
     node = cluster.node("a")
     node.prefix = ("unshare", "--mount", "sh", "-c", f'mount --bind {summary} /proc/meminfo && exec "$@"', "sh")

@@ -20,12 +20,12 @@ TOOLS = (
 
 def run_elsewhere(near, far, *words, exit_code=0):
     """Runs warrenctl for `far` where only the socket of `near` exists."""
-    folder = near.folder / "run"
-    folder.mkdir(mode=0o700, exist_ok=True)
-    socket = folder / f"{near.name}.sock"
+    directory = near.directory / "run"
+    directory.mkdir(mode=0o700, exist_ok=True)
+    socket = directory / f"{near.name}.sock"
     with contextlib.suppress(FileExistsError):
-        socket.symlink_to(near.cluster.folder / "run" / socket.name)
-    environment = {**near.environment, "WARREN_RUN_DIR": str(folder)}
+        socket.symlink_to(near.cluster.directory / "run" / socket.name)
+    environment = {**near.environment, "WARREN_RUN_DIR": str(directory)}
     command = [str(BUILD / "warrenctl"), "-n", far.name, *words]
     done = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=60, check=False)
     assert done.returncode == exit_code, f"the exit code of {words}, which printed {done.stderr + done.stdout!r}"
@@ -69,11 +69,11 @@ def test_limits_outside_their_range_are_rejected(cluster):
 def test_log_tail_follows_level_and_rotation(cluster):
     """The last lines of the log file are shown, in the level that was set, also after another program has moved the
     file."""
-    config = cluster.folder / "a.conf"
-    config.write_text(f"log.file = {cluster.folder}/a.log\n")
+    config = cluster.directory / "a.conf"
+    config.write_text(f"log.file = {cluster.directory}/a.log\n")
     a = cluster.node("a", "--config", str(config)).start()
-    assert a.ctl("log_location", "-q") == f"{cluster.folder}/a.log\n", "the log file"
-    (cluster.folder / "a.log").rename(cluster.folder / "old.log")
+    assert a.ctl("log_location", "-q") == f"{cluster.directory}/a.log\n", "the log file"
+    (cluster.directory / "a.log").rename(cluster.directory / "old.log")
     a.ctl("rotate_logs")
     a.ctl("add_vhost", "logged")
     wait_for(lambda: "add_vhost" in a.ctl("log_tail", "-q", "-N", "5"), what="the change is in the log")
@@ -87,7 +87,7 @@ def test_warrenctl_works_under_the_names_of_rabbitmqs_tools(cluster):
     """warrenctl has the same commands under the names of RabbitMQ's six tools, and then also their version."""
     a = cluster.node("a").start()
     for name in TOOLS:
-        link = cluster.folder / name
+        link = cluster.directory / name
         link.symlink_to(BUILD / "warrenctl")
         for words, wanted in (("ping",), "Ping succeeded\n"), (("version",), "3.13.7\n"):
             done = subprocess.run(
@@ -99,9 +99,9 @@ def test_warrenctl_works_under_the_names_of_rabbitmqs_tools(cluster):
 def test_warrenctl_joins_a_node_with_nothing_but_the_secret(cluster):
     """The commands of a join script follow each other at once, although the node restarts in between."""
     a, b = cluster.standalone("ab")
-    elsewhere = cluster.folder / "elsewhere"
+    elsewhere = cluster.directory / "elsewhere"
     elsewhere.mkdir()
-    secret = (cluster.folder / ".warren_secret").read_text().strip()
+    secret = (cluster.directory / ".warren_secret").read_text().strip()
     environment = {"WARREN_RUN_DIR": str(elsewhere), "RABBITMQ_DIST_PORT": str(b.cluster_port)}
 
     def ctl(*words, cookie=secret):

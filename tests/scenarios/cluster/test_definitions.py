@@ -117,7 +117,7 @@ def test_frozen_node_does_not_block_definitions(cluster):
 def test_node_with_another_secret_cannot_join(cluster):
     """A node with another cluster secret cannot join, and the error names the secret."""
     a = cluster.node("a").start()
-    secret = cluster.folder / "other_secret"
+    secret = cluster.directory / "other_secret"
     secret.write_text("not the secret of the others\n")
     secret.chmod(0o400)
     b = cluster.node("b", "--cluster-secret-file", str(secret)).start()

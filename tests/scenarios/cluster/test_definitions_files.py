@@ -33,7 +33,7 @@ def definitions_file(queues):
 def test_definitions_file_is_imported(cluster):
     """A definitions file is imported with its passwords, reaches every node, and is exported without a difference."""
     a, b = cluster.form("disc", "disc")
-    file = cluster.folder / "definitions.json"
+    file = cluster.directory / "definitions.json"
     file.write_text(definitions_file(queues=300))
     a.ctl("import_definitions", file)
     b.ctl("authenticate_user", "admin", "guest", output="Success")
@@ -48,7 +48,7 @@ def test_definitions_file_is_imported(cluster):
 def test_invalid_definitions_file_changes_nothing(cluster):
     """An invalid definitions file is rejected as a whole, and the error names the definition."""
     (a,) = cluster.standalone("a")
-    file = cluster.folder / "definitions.json"
+    file = cluster.directory / "definitions.json"
     file.write_text('{"vhosts": [{"name": "new"}], "queues": [{"name": "q", "vhost": "missing"}]}')
     a.ctl("import_definitions", file, exit_code=65, output="queue 'q' in vhost 'missing'")
     assert a.rows("list_vhosts") == [{"name": "/"}], "the vhosts"

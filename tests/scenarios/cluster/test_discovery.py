@@ -10,14 +10,14 @@ WITH_HOSTS = ("unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hosts &&
 def pods(cluster, settings):
     """Returns the nodes a, b and c of the hosts mq-0 to mq-2. They have addresses of their own, and one cluster
     port."""
-    hosts = cluster.folder / "hosts"
+    hosts = cluster.directory / "hosts"
     hosts.write_text(
         "127.0.0.1 localhost\n" + "".join(f"127.0.1.{9 + i} mq-{i}.nodes\n127.0.1.{9 + i} nodes\n" for i in range(3))
     )
     require_permission("create mount namespaces", *WITH_HOSTS, hosts, "true")
     port, members = free_port(), []
     for ordinal, short in enumerate("abc"):
-        config = cluster.folder / f"{short}.conf"
+        config = cluster.directory / f"{short}.conf"
         config.write_text("\n".join([*settings, f"distribution.listener.interface = 127.0.1.{9 + ordinal}\n"]))
         node = cluster.node(short, "--config", str(config))
         node.name, node.prefix = f"rabbit@mq-{ordinal}.nodes", (*WITH_HOSTS, str(hosts))

@@ -34,7 +34,7 @@ def test_forgotten_node_exits_at_its_start(cluster):
     a.launch()
     assert a.process.wait(15) == 69, "the exit code"
     assert f"node {a.name} was removed from its cluster" in a.log(), a.log()
-    (a.folder / "data").rename(a.folder / "old data")
+    (a.directory / "data").rename(a.directory / "old data")
     a.start("--join", f"localhost:{b.cluster_port}")
     cluster.await_running(a, b, c)
 
@@ -47,7 +47,7 @@ def test_waiting_node_forgets_offline(cluster):
     cluster.await_running(a, b)
     a.stop()
     b.stop()
-    (b.folder / "log").write_text("")
+    (b.directory / "log").write_text("")
     b.launch().await_operators()
     wait_for(lambda: b.log().count("unreachable: no heartbeat") >= 2, what="b logs that other nodes are unreachable")
     b.ctl("forget_cluster_node", "--offline", c.name)
@@ -114,7 +114,7 @@ def test_forget_offline_deletes_queues(cluster):
     declare_durable_queue(a)
     b.stop()
     a.stop()
-    (b.folder / "log").write_text("")
+    (b.directory / "log").write_text("")
     b.launch().await_operators()
     wait_for(lambda: "unreachable: no heartbeat" in b.log(), what="b logs that other nodes are unreachable")
     b.ctl("forget_cluster_node", "--offline", "--accept-loss", a.name)

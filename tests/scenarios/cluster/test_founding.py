@@ -140,7 +140,7 @@ def test_nodes_with_one_cluster_name_rejoin(default_ports, cluster):
     cluster.await_running(*nodes)
     for node in nodes:
         node.stop()
-        (node.folder / "log").write_text("")
+        (node.directory / "log").write_text("")
     for node in nodes:
         node.launch("--cluster-name", "demo")
     for node in nodes:

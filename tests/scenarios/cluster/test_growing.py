@@ -132,7 +132,7 @@ def test_a_member_that_stays_down_is_replaced(cluster):
 def test_queues_of_a_definitions_file_get_all_their_members(cluster):
     """The first node loads the file while it is alone."""
     queue = {"vhost": "/", "name": "m", "durable": True, "auto_delete": False, "arguments": {"x-queue-type": "quorum"}}
-    file = cluster.folder / "definitions.json"
+    file = cluster.directory / "definitions.json"
     file.write_text(json.dumps({"vhosts": [{"name": "/"}], "queues": [queue]}))
     a, _, _ = cluster.form("disc", "disc", "disc", options=cluster.configured(PROMPT_REPAIR, f"load_definitions = {file}"))
     await_members(a, "abc")

@@ -203,7 +203,7 @@ def test_tracing_copies_messages_of_all_nodes(cluster):
 def test_unknown_files_do_not_prevent_a_start(cluster):
     """Unknown files in the data directory do not prevent a node from starting."""
     node = cluster.node("a")
-    data = node.folder / "data"
+    data = node.directory / "data"
     data.mkdir()
     (data / "schema.BAK").write_bytes(b"\x00bad schema")
     (data / "rabbitmq.schema").write_text('{mapping, "bad')
@@ -215,7 +215,7 @@ def test_unknown_files_do_not_prevent_a_start(cluster):
 
 def test_warrenctl_works_over_http(cluster):
     """warrenctl over HTTP gives the same output as on the node's host, and only to administrators."""
-    port, config = free_port(), cluster.folder / "a.conf"
+    port, config = free_port(), cluster.directory / "a.conf"
     config.write_text(f"management.tcp.port = {port}\n")
     a = cluster.node("a", "--config", str(config)).start()
     a.declare(queue="q", durable=True)

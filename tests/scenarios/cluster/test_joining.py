@@ -159,7 +159,7 @@ def test_node_rejoins_after_force_reset(cluster):
 
 
 def configured(cluster, name, *lines):
-    config = cluster.folder / f"{name}.conf"
+    config = cluster.directory / f"{name}.conf"
     config.write_text("".join(f"{line}\n" for line in lines))
     return cluster.node(name, "--config", str(config))
 
@@ -250,7 +250,7 @@ def test_wiped_node_joins_unless_it_held_an_only_copy(cluster):
     c.declare(queue="only", durable=True)
     for options in ["--accept-loss"], []:
         c.kill()
-        shutil.rmtree(c.folder / "data")
+        shutil.rmtree(c.directory / "data")
         c.options = []
         c.start()
         if options:

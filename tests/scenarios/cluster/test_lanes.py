@@ -18,7 +18,7 @@ def test_nodes_with_three_shards_move_queues_fail_and_are_backed_up_under_load(c
     d = cluster.node("d", *options, "--shards", "2").start("--join", f"localhost:{a.cluster_port}")
     b.ctl("rebalance", "all", within=180)
     load.await_progress()
-    b.ctl("backup", cluster.folder / "backup", within=180)
+    b.ctl("backup", cluster.directory / "backup", within=180)
     c.kill()
     c.start(within=60)
     cluster.await_running(a, b, c, d)

@@ -155,7 +155,7 @@ def test_frozen_node_keeps_its_clients_queues(cluster):
 def test_short_stall_has_no_effect(cluster):
     """A stall shorter than cluster_down_after marks no node down, cancels no consumer and loses no message."""
     # On a busy machine every process stalls for longer.
-    config = cluster.folder / "patient.conf"
+    config = cluster.directory / "patient.conf"
     config.write_text(f"cluster_down_after = {600 * PATIENCE:.0f}\n")
     nodes = cluster.form("disc", "disc", "disc", options=("--config", str(config)))
     a, b, c = nodes

@@ -73,8 +73,8 @@ def test_ram_node_keeps_messages(cluster):
 
 
 def check_disk_lacks(node, words):
-    files = [path for path in (node.folder / "data").rglob("*") if path.is_file()]
-    contents = {str(path.relative_to(node.folder)): path.read_bytes() for path in files}
+    files = [path for path in (node.directory / "data").rglob("*") if path.is_file()]
+    contents = {str(path.relative_to(node.directory)): path.read_bytes() for path in files}
     assert [(name, word) for name, data in contents.items() for word in words if word.encode() in data] == [], (
         f"what {node.name} stores"
     )

@@ -59,7 +59,7 @@ class WatchedNode:
         self.passwords, self.http_port = passwords, free_port()
         authority = Authority(cluster)
         certificate, key = authority.certify("server")
-        locked = cluster.folder / "locked.key"
+        locked = cluster.directory / "locked.key"
         subprocess.run(
             ["openssl", "pkey", "-in", key, "-aes256", "-passout", f"pass:{passwords['of the key']}", "-out", locked],
             check=True,
@@ -76,7 +76,7 @@ class WatchedNode:
             "management.ssl.password": passwords["without effect"],
             "log.console.level": "debug",
         }
-        config = cluster.folder / "marked.conf"
+        config = cluster.directory / "marked.conf"
         config.write_text("".join(f"{key} = {value}\n" for key, value in rows.items()))
         self.node = cluster.node("a", "--config", str(config))
         self.run("warren", "--check-config", config)
@@ -157,7 +157,7 @@ def test_passwords_never_appear(cluster):
     watched.http("POST", "definitions", {"users": [user]})
     watched.http("POST", "definitions", {"users": [{**user, "tags": 1}]})
     watched.http("POST", "definitions", {"users": [{**user, "password": [passwords["in a list"]]}]})
-    file = cluster.folder / "marked.json"
+    file = cluster.directory / "marked.json"
     file.write_text(json.dumps({"users": [user, {**user, "name": 1}]}))
     watched.ctl("import_definitions", file)
     watched.ctl("export_definitions", "-")
@@ -170,8 +170,8 @@ def test_passwords_never_appear(cluster):
     while (message := channel.get(events)) is not None:
         passwords.record("an event", repr(message))
     watched.node.stop()
-    for folder, _, files in os.walk(watched.node.folder):
+    for directory, _, files in os.walk(watched.node.directory):
         for name in files:
-            with open(os.path.join(folder, name), "rb") as content:
+            with open(os.path.join(directory, name), "rb") as content:
                 passwords.record(name, content.read())
     passwords.check()

@@ -100,7 +100,7 @@ def test_policies_act_on_every_node(cluster):
 @pytest.mark.checklist("cluster", 43)
 def test_configured_locator_places_a_queue(cluster):
     """queue_master_locator places queues without a locator of their own."""
-    config = cluster.folder / "locator.conf"
+    config = cluster.directory / "locator.conf"
     config.write_text("queue_master_locator = min-masters\n")
     a, b = cluster.form("disc", "disc", options=("--config", str(config)))
     channel = a.channel()

@@ -89,7 +89,7 @@ class ProxiedNode(Node):
 
 
 def behind_proxies(cluster, names, settings=""):
-    config = cluster.folder / "proxied.conf"
+    config = cluster.directory / "proxied.conf"
     config.write_text(
         f"distribution.listener.interface = 127.0.0.1\ncluster_down_after = {DOWN_AFTER * 1000:.0f}\n{settings}\n"
     )
@@ -174,7 +174,7 @@ def test_traffic_between_nodes_is_encrypted(cluster, is_encrypted):
     a.proxy.recorded = b.proxy.recorded = recorded = bytearray()
     b.declare(queue="q", durable=True)
     confirming(a.channel()).publish_confirmed("q", b"a private body")
-    elsewhere = {"RABBITMQ_DIST_PORT": str(a.cluster_port), "WARREN_RUN_DIR": str(cluster.folder / "no-sockets")}
+    elsewhere = {"RABBITMQ_DIST_PORT": str(a.cluster_port), "WARREN_RUN_DIR": str(cluster.directory / "no-sockets")}
     command = [BUILD / "warrenctl", "-n", a.name, "authenticate_user", "guest", "a private password"]
     result = subprocess.run(command, env=a.environment | elsewhere, capture_output=True, text=True, check=False)
     assert result.returncode == 65, f"the node has checked the password: {result.stderr}"

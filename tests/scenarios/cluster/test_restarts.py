@@ -249,18 +249,18 @@ def test_wait_follows_the_pid_file(cluster):
     """A node writes a pid file; wait and await_startup succeed when the node has started, and fail when its process
     dies."""
     a, b = cluster.form("disc", "ram")
-    pid_file = cluster.folder / "run" / f"{a.name}.pid"
+    pid_file = cluster.directory / "run" / f"{a.name}.pid"
     assert int(pid_file.read_text()) == a.process.pid, "the pid file"
     a.ctl("await_startup")
     a.ctl("wait", pid_file, output=f"pid is {a.process.pid}\n")
     a.ctl("wait", "--pid", a.process.pid, output=f"are running on node '{a.name}'")
-    a.ctl("wait", cluster.folder / "none.pid", "-t", 1, exit_code=75, output="timed out. Timeout value used: 1000")
+    a.ctl("wait", cluster.directory / "none.pid", "-t", 1, exit_code=75, output="timed out. Timeout value used: 1000")
     a.ctl("wait", exit_code=64, output="No pid or pidfile specified")
     a.ctl("stop", pid_file)
     assert a.process.wait(10) == 0, "the exit code"
     b.stop()
     b.launch()  # waits for a
-    file_of_b = cluster.folder / "run" / f"{b.name}.pid"
+    file_of_b = cluster.directory / "run" / f"{b.name}.pid"
     wait_for(file_of_b.exists, what="the pid file exists")
     b.ctl("await_startup", "-t", 1, exit_code=75, output="operation await_startup on node b@localhost timed out")
     ctl = [str(BUILD / "warrenctl"), "-n", b.name]

@@ -15,7 +15,7 @@ OLD, NEW = "the old secret of the cluster", "the new secret of the cluster"
 
 
 def write_secrets(node, *secrets):
-    path = node.folder / "secret"
+    path = node.directory / "secret"
     path.write_text("".join(f"{secret}\n" for secret in secrets))
     path.chmod(0o600)
 
@@ -24,7 +24,7 @@ def node_with_secrets(cluster, name, *secrets):
     http_port = free_port()
     node = RegistryNode(cluster, name, f"{STEADY}management.tcp.port = {http_port}\n")
     node.http_port = http_port
-    node.options += ["--cluster-secret-file", str(node.folder / "secret")]
+    node.options += ["--cluster-secret-file", str(node.directory / "secret")]
     write_secrets(node, *secrets)
     return node
 

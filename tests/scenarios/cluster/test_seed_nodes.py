@@ -22,7 +22,7 @@ def seed_nodes(cluster, names):
     lines = [
         f"cluster_formation.classic_config.nodes.{i} = {n.name}:{n.cluster_port}\n" for i, n in enumerate(nodes, 1)
     ]
-    config = cluster.folder / "listed.conf"
+    config = cluster.directory / "listed.conf"
     config.write_text("".join(lines))
     for node in nodes:
         node.options += ["--config", str(config)]
@@ -95,13 +95,13 @@ def test_waiting_node_stops(cluster):
     wait_for(lambda: b.name in a.ctl("cluster_status"), what="cluster_status names the missing nodes")
     a.stop()
     # The record of its data directory stays, for commands on the stopped node.
-    assert [path.suffix for path in (cluster.folder / "run").iterdir()] == [".data"], "the files in the run directory"
+    assert [path.suffix for path in (cluster.directory / "run").iterdir()] == [".data"], "the files in the run directory"
 
 
 def test_seed_node_with_another_secret_is_left_out(cluster):
     """A seed node with another secret is left out of the cluster and reports the reason."""
     a, b, c = seed_nodes(cluster, "abc")
-    secret = cluster.folder / "other secret"
+    secret = cluster.directory / "other secret"
     secret.write_text("another one")
     secret.chmod(0o600)
     c.options += ["--cluster-secret-file", str(secret)]
@@ -118,7 +118,7 @@ def test_node_with_data_does_not_join_its_seed(cluster):
     a, b = cluster.standalone("ab")
     b.stop()
     for _ in range(2):
-        (b.folder / "log").write_text("")
+        (b.directory / "log").write_text("")
         b.launch("--join", f"{a.name}:{a.cluster_port}")
         wait_for(lambda: f"not in the cluster of seed node {a.name}" in b.log(), what="the log reports it")
         b.stop()
@@ -127,7 +127,7 @@ def test_node_with_data_does_not_join_its_seed(cluster):
 def test_doctor_reports_only_seeds_that_are_in_another_cluster(cluster):
     """doctor ignores another node at the port of a seed node, and reports a seed node until it has joined."""
     a, b, x = cluster.standalone("abx")
-    config = cluster.folder / "listed.conf"
+    config = cluster.directory / "listed.conf"
     config.write_text(
         f"cluster_formation.classic_config.nodes.1 = absent@localhost:{x.cluster_port}\n"
         f"cluster_formation.classic_config.nodes.2 = {b.name}:{b.cluster_port}\n"
@@ -170,7 +170,7 @@ def declare_with_message(node, queue):
 
 def kill_and_remove_data(node):
     node.kill()
-    (node.folder / "data").rename(node.folder / "lost data")
+    (node.directory / "data").rename(node.directory / "lost data")
     return node
 
 
@@ -199,13 +199,13 @@ def test_node_that_lost_only_copies_of_replicated_queues_rejoins(cluster):
 
 
 def test_node_that_starts_without_its_volume_waits_for_it(cluster):
-    """A node with an empty folder does not replace a member with the only copy of a queue, so that can return."""
+    """A node with an empty directory does not replace a member with the only copy of a queue, so that can return."""
     a, b, c = with_mirrored_queue(cluster)
     declare_with_message(b, "only on b")
     await_wait_for_data(kill_and_remove_data(b).launch(), "only on b")
     b.stop()
-    shutil.rmtree(b.folder / "data")
-    (b.folder / "lost data").rename(b.folder / "data")
+    shutil.rmtree(b.directory / "data")
+    (b.directory / "lost data").rename(b.directory / "data")
     cluster.await_running(a, b.start(), c)
     assert a.channel().drain("only on b") == [b"kept"], "the messages"
 
@@ -238,9 +238,9 @@ def test_founder_with_imported_definitions_gives_way_only_while_untouched(cluste
         "queues": [{"name": "imported", "vhost": "/", "durable": True, "auto_delete": False, "arguments": {}}],
     }
     cluster.await_running(*[node.await_serving() for node in [node.launch() for node in nodes]])
-    (cluster.folder / "definitions.json").write_text(json.dumps(definitions))
-    with open(cluster.folder / "listed.conf", "a") as config:
-        print(f"load_definitions = {cluster.folder}/definitions.json", file=config)
+    (cluster.directory / "definitions.json").write_text(json.dumps(definitions))
+    with open(cluster.directory / "listed.conf", "a") as config:
+        print(f"load_definitions = {cluster.directory}/definitions.json", file=config)
     kill_and_remove_data(a)
     for node in (b, c):
         node.freeze()

@@ -19,7 +19,7 @@ HANG_FOUND_AFTER = 10  # seconds, if cluster_publish_timeout is shorter
 
 @pytest.fixture
 def disks(cluster):
-    disks = UnhealthyDisks(cluster.folder)
+    disks = UnhealthyDisks(cluster.directory)
     cluster.environment |= disks.environment
     return disks
 

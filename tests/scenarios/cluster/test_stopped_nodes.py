@@ -23,7 +23,7 @@ def stopped_pair(cluster):
 def test_forced_node_starts_without_the_last_one(cluster, way):
     """A node starts alone after force_boot while it was stopped, with a force_load file, or with RABBITMQ_FORCE_BOOT."""
     a, b = stopped_pair(cluster)
-    marker = a.folder / "data/force_load"
+    marker = a.directory / "data/force_load"
     if way == "command":
         a.ctl("force_boot")
     elif way == "file":
@@ -41,7 +41,7 @@ def test_forced_node_starts_without_the_last_one(cluster, way):
 def test_forced_node_joins_a_running_cluster_normally(cluster):
     """A request to force the boot has no effect if the other nodes are running."""
     a, b, c = cluster.form("disc", "disc", "disc")
-    a.ctl("force_boot", "--data-dir", a.folder / "data", exit_code=65, output="is running in")
+    a.ctl("force_boot", "--data-dir", a.directory / "data", exit_code=65, output="is running in")
     a.stop()
     a.ctl("force_boot")
     b.ctl("add_vhost", "meanwhile")

@@ -12,7 +12,7 @@ from tests.support.waiting import WITHIN, wait_for
 
 def runtime_files(cluster):
     """The record of a node's data directory is meant to stay, for commands on the stopped node."""
-    return [path for path in (cluster.folder / "run").iterdir() if path.suffix != ".data"]
+    return [path for path in (cluster.directory / "run").iterdir() if path.suffix != ".data"]
 
 
 def has_open(node, path):
@@ -44,7 +44,7 @@ def test_node_that_ends_while_it_publishes_its_address_leaves_no_file(cluster):
     a = cluster.node("a").start()
     a.ctl("stop_app")
     # The restart after the reset writes to this full pipe in place of a new file, and so waits for the test.
-    draft = cluster.folder / "run" / f"{a.name}.cluster.{a.process.pid}"
+    draft = cluster.directory / "run" / f"{a.name}.cluster.{a.process.pid}"
     os.mkfifo(draft)
     with open(os.open(draft, os.O_RDWR | os.O_NONBLOCK), "r+b", buffering=0) as pipe:
         filler = pipe.write(bytes(fcntl.fcntl(pipe, fcntl.F_GETPIPE_SZ)))
@@ -64,15 +64,15 @@ def test_second_process_of_a_node_leaves_the_pid_file_of_the_first(cluster):
     second = cluster.node("second", "--join", f"localhost:{free_port()}")
     second.name = a.name
     second.launch()
-    address = cluster.folder / "run" / f"{a.name}.cluster"
+    address = cluster.directory / "run" / f"{a.name}.cluster"
     wait_for(lambda: str(second.cluster_port) == address.read_text().split()[1], what="it looks for its cluster")
     second.stop()
-    assert int((cluster.folder / "run" / f"{a.name}.pid").read_text()) == a.process.pid
+    assert int((cluster.directory / "run" / f"{a.name}.pid").read_text()) == a.process.pid
 
 
 def test_reload_outlasts_a_reset(cluster):
     """The settings of a SIGHUP hold after a reset, whether it comes before the reset or while the node restarts."""
-    config = cluster.folder / "a.conf"
+    config = cluster.directory / "a.conf"
     a = cluster.node("a", "--config", str(config))
 
     def await_limit(limit):

@@ -79,9 +79,9 @@ def test_added_authority_is_accepted_after_sighup(cluster):
 def test_invalid_tls_files_prevent_the_start(cluster):
     """A missing or invalid TLS file makes the start fail with an error that names the setting."""
     authority = Authority(cluster)
-    half = configuration(cluster.folder / "half.conf", cacertfile=authority.certificate)
+    half = configuration(cluster.directory / "half.conf", cacertfile=authority.certificate)
     swapped = configuration(
-        cluster.folder / "swapped.conf",
+        cluster.directory / "swapped.conf",
         cacertfile=authority.certificate,
         certfile=authority.key,
         keyfile=authority.key,
@@ -93,4 +93,4 @@ def test_invalid_tls_files_prevent_the_start(cluster):
         node = cluster.node(path.stem, "--config", str(path)).launch()
         assert node.process.wait(10) == code, f"the exit code with {path.name}"
         assert words in node.log(), node.log()
-        assert not (node.folder / "data").exists(), "the data directory exists"
+        assert not (node.directory / "data").exists(), "the data directory exists"

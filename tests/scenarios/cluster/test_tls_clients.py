@@ -19,7 +19,7 @@ class SecureNode:
         self.authority = Authority(cluster)
         self.port = free_port()
         self.certificate, self.key = self.authority.certify("server")
-        path = cluster.folder / "clients.conf"
+        path = cluster.directory / "clients.conf"
         rows = {
             "listeners.ssl.default": self.port,
             "ssl_options.cacertfile": self.authority.certificate,

@@ -20,7 +20,7 @@ def test_different_secrets_are_named(cluster):
     """Both sides name the secret, and neither is told to continue alone."""
     a, _, c = healthy(cluster, "disc", "disc", "disc")
     c.kill()
-    secret = cluster.folder / "other_secret"
+    secret = cluster.directory / "other_secret"
     secret.write_text("not the secret of the others\n")
     secret.chmod(0o400)
     c.launch("--cluster-secret-file", str(secret)).await_operators()
@@ -57,7 +57,7 @@ def test_different_tls_settings_are_named(cluster):
 def test_invalid_configuration_is_reported(cluster):
     """The error is reported without a reload, and ends with its correction."""
     (a,) = healthy(cluster)
-    config = cluster.folder / "care.conf"
+    config = cluster.directory / "care.conf"
     config.write_text("hartbeat = 5\n")
     a.ctl("doctor", exit_code=69, output="hartbeat")
     config.write_text("listeners.ssl.default = 5671\nssl_options.certfile = /absent.pem\n")
@@ -67,7 +67,7 @@ def test_invalid_configuration_is_reported(cluster):
 
 def test_certificate_that_failed_to_reload_is_reported(cluster):
     """The corrected files are loaded."""
-    key, certificate = cluster.folder / "key", cluster.folder / "certificate"
+    key, certificate = cluster.directory / "key", cluster.directory / "certificate"
 
     def issue():
         Authority.request("-x509", "-days", 90, "-out", certificate, key=key, subject="a")
@@ -155,8 +155,8 @@ def test_a_long_pause_is_reported(cluster):
     """An import brings the time of the pause."""
     (a,) = healthy(cluster)
     queue = {"vhost": "/", "name": "q", "paused_since": int(time.time()) - 3 * 3600}
-    (cluster.folder / "paused.json").write_text(json.dumps({"queues": [queue]}))
-    a.ctl("import_definitions", cluster.folder / "paused.json")
+    (cluster.directory / "paused.json").write_text(json.dumps({"queues": [queue]}))
+    a.ctl("import_definitions", cluster.directory / "paused.json")
     fill(a, [b"x"] * 1000, "q")
     assert [problem["text"] for problem in problems(a) if "'q'" in problem["text"]] == [
         "Queue 'q' in vhost '/' has been paused for 3 h."

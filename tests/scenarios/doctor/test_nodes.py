@@ -36,7 +36,7 @@ def test_the_last_node_to_stop_has_lost_its_data(cluster):
     a, b, c = healthy(cluster, *THREE)
     for node in (c, b, a):
         node.stop()
-    shutil.rmtree(a.folder / "data")
+    shutil.rmtree(a.directory / "data")
     join = ("--join", f"localhost:{b.cluster_port}")
     b.launch().await_operators()
     a.launch(*join)
@@ -111,7 +111,7 @@ def test_queue_of_a_node_without_data_is_deleted(cluster):
     fill(c, [b"x"], "own")
     c.kill()
     cluster.await_running(a, b)
-    shutil.rmtree(c.folder / "data")
+    shutil.rmtree(c.directory / "data")
     c.launch("--join", f"localhost:{a.cluster_port}")
     wait_for(lambda: f"'warrenctl -n {c.name} force_boot' to join" in c.log(), what="the advice of the empty node")
     c.ctl("force_boot")
@@ -263,7 +263,7 @@ def test_used_up_descriptors_are_freed(cluster):
 
 def test_expiring_certificate_is_replaced(cluster):
     """A new certificate is loaded."""
-    key, certificate = cluster.folder / "key", cluster.folder / "certificate"
+    key, certificate = cluster.directory / "key", cluster.directory / "certificate"
 
     def issue(days):
         Authority.request("-x509", "-days", days, "-out", certificate, key=key, subject="a")
@@ -304,7 +304,7 @@ def test_setting_without_effect_is_removed(cluster):
     """The setting is removed, and the node restarted."""
     (a,) = healthy(cluster, settings="hipe_compile = true\n")
     assert "hipe_compile" in find(a, "setting_without_effect")[0]["text"]
-    repair(a, "setting_without_effect", by_hand=lambda: (cluster.folder / "care.conf").write_text(""))
+    repair(a, "setting_without_effect", by_hand=lambda: (cluster.directory / "care.conf").write_text(""))
 
 
 def test_quorum_queue_gets_its_missing_members(cluster):

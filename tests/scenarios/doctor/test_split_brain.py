@@ -22,7 +22,7 @@ BODIES = numbered(20)
 
 
 def saved_files(node):
-    return sorted((node.folder / "data").glob("discarded-definitions-*"))
+    return sorted((node.directory / "data").glob("discarded-definitions-*"))
 
 
 def await_warning(node):

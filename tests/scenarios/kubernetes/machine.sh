@@ -1,5 +1,5 @@
 #!/bin/bash
-# The first process in the namespaces of run.sh. It confines itself, starts Kubernetes in the folder `work`, and runs the command.
+# The first process in the namespaces of run.sh. It confines itself, starts Kubernetes in the directory `work`, and runs the command.
 set -euo pipefail
 [ $$ = 1 ] || { echo "only run.sh may start this" >&2 && exit 64; }
 ADDRESS=10.244.0.1
@@ -36,9 +36,9 @@ confine_groups() {
 
 # The kubelet finds the values that it wants, and the kernel keeps its own.
 confine_kernel_settings() {
-  local folder setting
-  for folder in /proc/sys/*/; do
-    [ "$folder" = /proc/sys/net/ ] || mount -o bind,ro "$folder" "$folder"
+  local directory setting
+  for directory in /proc/sys/*/; do
+    [ "$directory" = /proc/sys/net/ ] || mount -o bind,ro "$directory" "$directory"
   done
   for setting in vm/overcommit_memory=1 kernel/panic=10 kernel/panic_on_oops=1; do
     echo "${setting#*=}" >"$work/${setting//[\/=]/_}"

@@ -31,16 +31,16 @@ def merged(one, other):
 class Release:
     """Has the name warren, as in the guides, and a namespace of its own. Its values are in a file my-values.yaml."""
 
-    def __init__(self, namespace, folder):
-        self.folder, self.values = folder, TEST_VALUES
-        (folder / "etc").symlink_to(ROOT / "etc")
+    def __init__(self, namespace, directory):
+        self.directory, self.values = directory, TEST_VALUES
+        (directory / "etc").symlink_to(ROOT / "etc")
         self.run(f"kubectl create namespace {namespace}")
         self.run(f"kubectl config set-context --current --namespace {namespace}")
         self.follow(GUIDE, "Install", only="kubectl create secret")
 
     def attempt(self, script):
         command = ["bash", "-e", "-o", "pipefail", "-c", script]
-        return subprocess.run(command, cwd=self.folder, capture_output=True, text=True, timeout=ROLLOUT_S, check=False)
+        return subprocess.run(command, cwd=self.directory, capture_output=True, text=True, timeout=ROLLOUT_S, check=False)
 
     def run(self, script):
         done = self.attempt(script)
@@ -57,7 +57,7 @@ class Release:
 
     def set_values(self, **values):
         self.values = merged(self.values, values)
-        (self.folder / "my-values.yaml").write_text(yaml.safe_dump(self.values))
+        (self.directory / "my-values.yaml").write_text(yaml.safe_dump(self.values))
 
     def upgrade(self, **values):
         self.set_values(**values)

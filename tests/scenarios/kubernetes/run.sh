@@ -15,7 +15,7 @@ skip() {
   exit
 }
 
-# Prints the folder of the group that this run creates in a hierarchy.
+# Prints the directory of the group that this run creates in a hierarchy.
 own_group() { echo "/sys/fs/cgroup/$1$(sed -nE "s/^[0-9]+:([^:]*[,=])?$1(,[^:]*)?://p" /proc/$$/cgroup)/warren-kubernetes-$$"; }
 
 create_groups() {

@@ -127,7 +127,7 @@ def test_pods_use_tls_and_definitions_and_get_remedies_for_kubectl(release):
         "permissions": [{"user": "shop", "vhost": "/", "configure": ".*", "write": ".*", "read": ".*"}],
         "queues": [{"name": "orders", "vhost": "/", "durable": True, "arguments": {"x-queue-type": "quorum"}}],
     }
-    (release.folder / "definitions.json").write_text(json.dumps(definitions))
+    (release.directory / "definitions.json").write_text(json.dumps(definitions))
     release.run("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=warren -keyout tls.key -out tls.crt; cp tls.crt ca.crt")
     release.follow(GUIDE, "Turn on TLS")
     release.follow(GUIDE, "Load users and queues from a file")
@@ -135,7 +135,7 @@ def test_pods_use_tls_and_definitions_and_get_remedies_for_kubectl(release):
     release.upgrade(tls=tls, definitions={"secretName": "warren-definitions"})
     assert members_in_sync(release) == 3
 
-    context = ssl.create_default_context(cafile=release.folder / "ca.crt")
+    context = ssl.create_default_context(cafile=release.directory / "ca.crt")
     context.check_hostname = False
     login = pika.PlainCredentials("shop", "of-the-shop")
     amqps = pika.ConnectionParameters(release.address(), 5671, "/", login, ssl_options=pika.SSLOptions(context))

@@ -6,7 +6,7 @@ import subprocess
 import pytest
 
 from tests.support.api import Api, single
-from tests.support.logins.servers import scripted_server
+from tests.support.auth.servers import scripted_server
 from tests.support.mirrored import mirrored
 from tests.support.paths import BUILD
 from tests.support.waiting import wait_for

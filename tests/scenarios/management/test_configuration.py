@@ -22,9 +22,9 @@ def configured(cluster, settings, **files):
     """Returns a node that is not started. `files` maps environment variables to the name and content of their files."""
     node = cluster.node("a")
     for variable, (name, content) in {"CONFIG_FILE": ("rabbitmq.conf", settings), **files}.items():
-        (node.folder / name).parent.mkdir(exist_ok=True)
-        (node.folder / name).write_text(content)
-        node.environment[f"RABBITMQ_{variable}"] = str(node.folder / name.split("/")[0])
+        (node.directory / name).parent.mkdir(exist_ok=True)
+        (node.directory / name).write_text(content)
+        node.environment[f"RABBITMQ_{variable}"] = str(node.directory / name.split("/")[0])
     return node
 
 
@@ -117,11 +117,11 @@ def test_advanced_config_takes_effect_or_is_reported(cluster):
 def test_the_pid_file_exists_while_the_node_runs(cluster):
     """RABBITMQ_PID_FILE names a file for `wait`, which a stop removes."""
     node = configured(cluster, "", PID_FILE=("pid", ""))
-    (node.folder / "pid").unlink()
-    node.launch().ctl("wait", node.folder / "pid")
-    assert int((node.folder / "pid").read_text()) == node.process.pid
+    (node.directory / "pid").unlink()
+    node.launch().ctl("wait", node.directory / "pid")
+    assert int((node.directory / "pid").read_text()) == node.process.pid
     node.stop()
-    assert not (node.folder / "pid").exists()
+    assert not (node.directory / "pid").exists()
 
 
 def test_only_open_sockets_are_listeners(cluster):
@@ -167,16 +167,16 @@ def test_a_node_without_a_log_says_so(cluster):
 def test_data_of_rabbitmq_stops_the_start(cluster):
     """A node does not begin empty in RabbitMQ's data directory, and leaves that unchanged."""
     node = cluster.node("a")
-    (node.folder / "data").mkdir()
-    (node.folder / "data" / "schema.DAT").touch()
+    (node.directory / "data").mkdir()
+    (node.directory / "data" / "schema.DAT").touch()
     assert node.launch().process.wait(WITHIN) == 69
     await_log(node, "contains RabbitMQ data")
-    assert [path.name for path in (node.folder / "data").iterdir()] == ["schema.DAT"]
+    assert [path.name for path in (node.directory / "data").iterdir()] == ["schema.DAT"]
 
 
 def test_check_config_names_unusable_files(cluster):
     """--check-config reads the certificates and definitions that a start would read."""
-    config, definitions = cluster.folder / "files.conf", cluster.folder / "definitions.json"
+    config, definitions = cluster.directory / "files.conf", cluster.directory / "definitions.json"
     definitions.write_text("{")
     config.write_text(
         f"load_definitions = {definitions}\nmanagement.ssl.port = 15671\nmanagement.ssl.certfile = /absent.pem\n"
@@ -191,7 +191,7 @@ def test_check_config_names_unusable_files(cluster):
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
 def test_root_does_not_export_definitions_through_another_users_symlink(cluster):
     node = cluster.node("a").start()
-    victim, link = cluster.folder / "victim", cluster.folder / "definitions.json"
+    victim, link = cluster.directory / "victim", cluster.directory / "definitions.json"
     victim.write_text("intact")
     link.symlink_to(victim)
     os.lchown(link, 999, 999)
@@ -200,7 +200,7 @@ def test_root_does_not_export_definitions_through_another_users_symlink(cluster)
 
 
 def test_check_config_rejects_a_tls_listener_without_a_certificate_setting(cluster):
-    config = cluster.folder / "tls.conf"
+    config = cluster.directory / "tls.conf"
     config.write_text("listeners.ssl.default = 5671\n")
     done = subprocess.run([BUILD / "warren", "--check-config", config], capture_output=True, text=True, check=False)
     assert done.returncode != 0 and "ssl_options.certfile" in done.stderr
@@ -213,7 +213,7 @@ def test_a_node_name_with_two_hosts_is_rejected():
 
 def test_the_key_may_be_in_the_certfile(cluster):
     """Without a keyfile, a listener uses the key in its certfile."""
-    key, both, port = cluster.folder / "key", cluster.folder / "both.pem", free_port()
+    key, both, port = cluster.directory / "key", cluster.directory / "both.pem", free_port()
     Authority.request("-x509", "-days", 90, "-out", both, key=key, subject="a")
     certificate = both.read_text()
     both.write_text(certificate + key.read_text())
@@ -227,7 +227,7 @@ def test_systemd_is_notified(cluster):
     node = cluster.node("a")
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
         manager.settimeout(WITHIN)
-        manager.bind(str(node.folder / "notify"))
+        manager.bind(str(node.directory / "notify"))
         node.environment["NOTIFY_SOCKET"] = manager.getsockname()
         node.launch()
         wait_for(lambda: b"READY=1" in manager.recv(4096))
@@ -257,6 +257,6 @@ def test_log_has_rabbitmqs_layout_or_json(cluster):
 def test_reload_names_settings_that_wait(cluster):
     """A reload names the changed settings that require a restart, and no others."""
     node = configured(cluster, "heartbeat = 10\nchannel_max = 5").start()
-    (node.folder / "rabbitmq.conf").write_text("heartbeat = 20\nchannel_max = 5\ndisk_free_limit.absolute = 3MB")
+    (node.directory / "rabbitmq.conf").write_text("heartbeat = 20\nchannel_max = 5\ndisk_free_limit.absolute = 3MB")
     node.process.send_signal(signal.SIGHUP)
     await_log(node, "changed settings that require a restart: heartbeat$")

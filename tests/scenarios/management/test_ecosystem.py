@@ -69,11 +69,11 @@ def test_rabbitmqadmin_works(cluster):
     admin("publish exchange=x routing_key= payload=hello")
     assert admin("get queue=q")[0][3] == "hello"
     admin("purge queue name=q")
-    admin("export", cluster.folder / "export.json")
+    admin("export", cluster.directory / "export.json")
     for identity in reversed(objects):
         admin(f"delete {identity}")
     assert admin("list queues") == [["work", "2"]]
-    admin("import", cluster.folder / "export.json")
+    admin("import", cluster.directory / "export.json")
     assert admin("list queues") == [["q", "0"], ["work", "2"]]
     admin("close connection", f"name={api.get('connections')[0]['name']}")
 

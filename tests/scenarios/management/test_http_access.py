@@ -94,7 +94,7 @@ def test_configure_permission_limits_queues(cluster):
 @pytest.mark.checklist("management", 28)
 def test_remote_guest_needs_a_setting(cluster):
     """Guest logs in from another host only with loopback_users.guest = false."""
-    config = cluster.folder / "remote.conf"
+    config = cluster.directory / "remote.conf"
     config.write_text("management.tcp.ip = 0.0.0.0\n")
     node = HostedNode(cluster, Hosts(cluster, ("mq",)), "mq", "--config", str(config))
     cluster.nodes.append(node)

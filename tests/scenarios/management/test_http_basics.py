@@ -145,7 +145,7 @@ def test_path_prefix_moves_the_api(cluster):
 
 
 @pytest.mark.checklist("management", 18)
-def test_folders_redirect_to_their_pages(cluster):
+def test_directories_redirect_to_their_pages(cluster):
     """/api and /cli redirect to their pages."""
     api = single(cluster)
     for path in ("/api", "/cli"):
@@ -156,7 +156,7 @@ def test_folders_redirect_to_their_pages(cluster):
 @pytest.mark.checklist("management", 18)
 def test_rabbitmqadmin_is_served(cluster):
     """/cli/rabbitmqadmin serves the configured file without a login."""
-    script = cluster.folder / "rabbitmqadmin"
+    script = cluster.directory / "rabbitmqadmin"
     script.write_bytes(b"#!/usr/bin/python3\n")
     node = single(cluster, f"management.rabbitmqadmin = {script}").node
     assert Api(node, None).send("GET", "/cli/rabbitmqadmin", status=200).body == script.read_bytes()

@@ -128,7 +128,7 @@ def test_audit_log_names_object_and_author(cluster):
 def test_exports_are_private(cluster):
     """Only the owner can read exported definitions, also in a file that existed."""
     node = single(cluster).node
-    old, new = cluster.folder / "old.json", cluster.folder / "new.json"
+    old, new = cluster.directory / "old.json", cluster.directory / "new.json"
     old.write_text(" x" * 100_000)
     old.chmod(0o644)
     for file in (old, new):

@@ -83,19 +83,19 @@ def test_export_leaves_out_implicit_objects(cluster):
 @pytest.mark.checklist("management", 73)
 def test_node_imports_at_its_start(cluster):
     """A node imports a file or a directory at every start; with skip_if_unchanged only after a change."""
-    folder = cluster.folder / "definitions"
-    folder.mkdir()
-    (folder / "1.json").write_text(json.dumps({"vhosts": SHOP["vhosts"]}))
-    (folder / "2.json").write_text(json.dumps({"queues": SHOP["queues"]}))
-    node = single(cluster, f"load_definitions = {folder}").node
+    directory = cluster.directory / "definitions"
+    directory.mkdir()
+    (directory / "1.json").write_text(json.dumps({"vhosts": SHOP["vhosts"]}))
+    (directory / "2.json").write_text(json.dumps({"queues": SHOP["queues"]}))
+    node = single(cluster, f"load_definitions = {directory}").node
     node.ctl("delete_queue", "q", "-p", "shop")
     assert node.restart().queues("-p", "shop") == ["q"], "the queues after the second import"
-    (node.folder / "rabbitmq.conf").write_text(
-        f"definitions.local.path = {folder}/2.json\ndefinitions.skip_if_unchanged = true\n"
+    (node.directory / "rabbitmq.conf").write_text(
+        f"definitions.local.path = {directory}/2.json\ndefinitions.skip_if_unchanged = true\n"
     )
     node.restart().ctl("delete_queue", "q", "-p", "shop")
     assert node.restart().queues("-p", "shop") == [], "the queues after a skipped import"
-    (folder / "2.json").write_text(json.dumps(SHOP))
+    (directory / "2.json").write_text(json.dumps(SHOP))
     assert node.restart().queues("-p", "shop") == ["q"], "the queues after a change"
 
 

@@ -93,9 +93,9 @@ SETTINGS = "[DEFAULT]\nformat = tsv\n\n# a comment\n[other]\nVhost: v/1\nverbose
 @pytest.fixture(name="ours")
 def our_program(cluster, monkeypatch):
     """Returns a function that runs a command line, and returns the exit code, the output and the errors."""
-    monkeypatch.chdir(cluster.folder)
-    monkeypatch.setenv("HOME", str(cluster.folder))
-    program = cluster.folder / "rabbitmqadmin"
+    monkeypatch.chdir(cluster.directory)
+    monkeypatch.setenv("HOME", str(cluster.directory))
+    program = cluster.directory / "rabbitmqadmin"
     program.symlink_to(BUILD / "warrenctl")
 
     def run(line, given=b"from input"):
@@ -128,8 +128,8 @@ def their_program(monkeypatch):
 
 def test_outputs_and_definitions_equal_those_of_the_script(cluster, ours, theirs):
     api = single(cluster)
-    (cluster.folder / ".rabbitmqadmin.conf").write_text(f"[default]\nport = {api.node.http_port}\n")
-    (cluster.folder / "admin.conf").write_text(SETTINGS.replace("[other]", f"[other]\nport = {api.node.http_port}"))
+    (cluster.directory / ".rabbitmqadmin.conf").write_text(f"[default]\nport = {api.node.http_port}\n")
+    (cluster.directory / "admin.conf").write_text(SETTINGS.replace("[other]", f"[other]\nport = {api.node.http_port}"))
 
     def transcript(program):
         seen = []
@@ -140,8 +140,8 @@ def test_outputs_and_definitions_equal_those_of_the_script(cluster, ours, theirs
                 seen.append((line, result))
             seen.append(api.get("definitions"))
         for name in ("all.json", "one.json", "payload"):
-            seen.append((cluster.folder / name).read_bytes())
-            (cluster.folder / name).unlink()
+            seen.append((cluster.directory / name).read_bytes())
+            (cluster.directory / name).unlink()
         return seen
 
     for expected, found in zip(transcript(theirs), transcript(ours), strict=True):
@@ -158,7 +158,7 @@ def test_https_carries_any_payload_and_needs_a_trusted_certificate(cluster, ours
     ours(f"{options} declare queue name=q")
     assert ours(f"{options} publish routing_key=q", bytes(range(256))) == (0, "Message published\n", "")
     ours(f"{options} get queue=q payload_file=payload")
-    assert (cluster.folder / "payload").read_bytes() == bytes(range(256))
+    assert (cluster.directory / "payload").read_bytes() == bytes(range(256))
 
     api.node.channel()
     name = wait_for(lambda: json.loads(ours(f"{options} list connections -f raw_json")[1]))[0]["name"]
@@ -205,7 +205,7 @@ def test_a_configuration_file_is_never_ignored(cluster, ours):
     api.put("vhosts/other", {})
     for vhost in ("%2F", "other"):
         api.put(f"queues/{vhost}/q", {})
-    file, settings = cluster.folder / ".rabbitmqadmin.conf", f"port = {api.node.http_port}\r\nvhost = other\r\n"
+    file, settings = cluster.directory / ".rabbitmqadmin.conf", f"port = {api.node.http_port}\r\nvhost = other\r\n"
     file.write_bytes(settings.encode())
     code, _, errors = ours(f"--port {api.node.http_port} delete queue name=q")
     assert code != 0 and "a section such as [default] must come first" in errors, errors

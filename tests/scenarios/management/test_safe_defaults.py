@@ -265,9 +265,9 @@ def test_connections_of_another_name_are_refused_even_if_there_are_none(cluster)
 
 def test_data_and_backups_are_closed_to_other_unix_users(cluster):
     node = cluster.node("a").start()
-    node.ctl("backup", str(cluster.folder / "backup"))
-    assert {path.stat().st_mode & 0o027 for path in (node.folder / "data").rglob("*")} == {0}
-    assert (cluster.folder / "backup").stat().st_mode & 0o077 == 0
+    node.ctl("backup", str(cluster.directory / "backup"))
+    assert {path.stat().st_mode & 0o027 for path in (node.directory / "data").rglob("*")} == {0}
+    assert (cluster.directory / "backup").stat().st_mode & 0o077 == 0
 
 
 def test_input_behind_a_delayed_login_is_bounded(cluster):
@@ -358,12 +358,12 @@ def test_root_uses_no_planted_file(cluster, name, plant):
     """force_boot as root neither changes a file to which the data directory links, nor waits for a FIFO."""
     node = cluster.node("a").start()
     node.stop()
-    victim, planted = cluster.folder / "victim", node.folder / "data" / name
+    victim, planted = cluster.directory / "victim", node.directory / "data" / name
     victim.write_text("private")
     victim.chmod(0o600)
     planted.unlink(missing_ok=True)
     {"hard link": planted.hardlink_to, "symlink": planted.symlink_to, "fifo": lambda _: os.mkfifo(planted)}[plant](victim)
-    command = [BUILD / "warrenctl", "force_boot", "--data-dir", node.folder / "data"]
+    command = [BUILD / "warrenctl", "force_boot", "--data-dir", node.directory / "data"]
     result = subprocess.run(command, env=node.environment, capture_output=True, timeout=20, check=False)
     assert (result.returncode == 0) == (name == "lock"), result.stderr
     assert (victim.read_text(), victim.stat().st_mode & 0o777) == ("private", 0o600)
@@ -371,13 +371,13 @@ def test_root_uses_no_planted_file(cluster, name, plant):
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
 @pytest.mark.parametrize("name", ["store", "journal"])
-def test_root_reads_no_linked_folder(cluster, name):
+def test_root_reads_no_linked_directory(cluster, name):
     """An offline forget_cluster_node as root does not follow a symlink of the node's user."""
     a, b = cluster.form("disc", "disc")
     b.stop()
     a.stop()
-    planted = a.folder / "data" / name
-    planted.symlink_to(planted.rename(cluster.folder / "elsewhere"))
+    planted = a.directory / "data" / name
+    planted.symlink_to(planted.rename(cluster.directory / "elsewhere"))
     os.lchown(planted, 1, 1)
     command = [BUILD / "warrenctl", "forget_cluster_node", "--offline", "--data-dir", planted.parent, b.name]
     result = subprocess.run(command, env=a.environment, capture_output=True, text=True, timeout=20, check=False)
@@ -391,7 +391,7 @@ def test_offline_forget_uses_no_planted_file(cluster, plant):
     a, b = cluster.form("disc", "disc")
     b.stop()
     a.stop()
-    victim, planted = cluster.folder / "victim", a.folder / "data" / "force_load"
+    victim, planted = cluster.directory / "victim", a.directory / "data" / "force_load"
     victim.write_text("private")
     {"hard link": planted.hardlink_to, "symlink": planted.symlink_to, "fifo": lambda _: os.mkfifo(planted)}[plant](victim)
     command = [BUILD / "warrenctl", "forget_cluster_node", "--offline", "--data-dir", planted.parent, b.name]

@@ -161,7 +161,7 @@ def test_verify_queue_finds_equal_mirrors_under_load(cluster):
 def test_verify_queue_compares_a_long_queue(cluster):
     """verify_queue compares 1000 messages in memory and on disk by content, with the same digest at every node and
     owner."""
-    config = cluster.folder / "little_memory.conf"
+    config = cluster.directory / "little_memory.conf"
     config.write_text("queue_hot_memory.absolute = 256KiB\n")
     members = a, b, c = mirrored(cluster, options=("--config", str(config)))
     fill(a, [number + b"." * 1000 for number in numbered(1000)])

@@ -35,7 +35,7 @@ OLD, NEW = numbered(20, "old message "), numbered(20, "new message ")
 
 def with_queues(cluster, settings=""):
     """Starts three nodes. The first one owns a mirrored queue, a quorum queue and a stream."""
-    config = cluster.folder / "damage.conf"
+    config = cluster.directory / "damage.conf"
     config.write_text(settings)
     nodes = cluster.form("disc", "disc", "disc", options=("--config", str(config), "--shards", "2"))
     declared(nodes, MIRRORED)
@@ -105,7 +105,7 @@ def start_owner_last(nodes):
 
 
 def wal_files(node):
-    return sorted((node.folder / "data/journal").glob("[0-9]*.[0-9]*"))
+    return sorted((node.directory / "data/journal").glob("[0-9]*.[0-9]*"))
 
 
 def overwrite(path, offset, data):
@@ -140,10 +140,10 @@ def take_live_snapshot(node):
     """Copies the files of an idle node. A pause could cause an election of the controller, which the snapshot would lack."""
 
     def change_times():
-        return {path: path.stat().st_mtime_ns for path in (node.folder / "data").rglob("*")}
+        return {path: path.stat().st_mtime_ns for path in (node.directory / "data").rglob("*")}
 
     def is_copied_unchanged():
-        shutil.rmtree(node.folder / "snapshot", ignore_errors=True)
+        shutil.rmtree(node.directory / "snapshot", ignore_errors=True)
         try:
             before = change_times()
             take_snapshot(node)
@@ -156,7 +156,7 @@ def take_live_snapshot(node):
 
 def corrupt_stored_message(node, body):
     """Waits until the message is paged out, and changes one byte of it."""
-    path = node.folder / "data/store/bodies"
+    path = node.directory / "data/store/bodies"
     wait_for(lambda: path.exists() and body in path.read_bytes(), what=f"{node.short} has paged the message out")
     data, offset = path.read_bytes(), -1
     while (offset := data.find(body, offset + 1)) >= 0:
@@ -165,7 +165,7 @@ def corrupt_stored_message(node, body):
 
 def damage_a_file(node, choose):
     """Damages the written part of a WAL, of the file of chunks or of an index. Returns what it has done."""
-    store = node.folder / "data/store"
+    store = node.directory / "data/store"
     kinds = [wal_files(node), list(store.glob("bodies")), sorted(store.glob("index-*.mdb"))]
     choose.shuffle(kinds)
     for path in (path for kind in kinds for path in choose.sample(kind, len(kind))):
@@ -180,7 +180,7 @@ def damage_a_file(node, choose):
         os.truncate(path, offset)
     else:
         path.unlink()
-    return f"{how}: {path.relative_to(node.folder)} at {offset} of {written}"
+    return f"{how}: {path.relative_to(node.directory)} at {offset} of {written}"
 
 
 # Tests
@@ -344,7 +344,7 @@ def test_a_node_for_which_a_repair_waits_is_not_given_up(cluster):
     b.stop()
     corrupt_stored_message(a, bodies[500])
     check_not_given_up(a, b)
-    a.ctl("backup", cluster.folder / "backup", exit_code=69, output=f"node {b.name} may still hold")
+    a.ctl("backup", cluster.directory / "backup", exit_code=69, output=f"node {b.name} may still hold")
     a.ctl("clear_policy", "ha")
     b.start()
     wait_for(lambda: not queues_retained_on(b, a), what="the copy is released")
@@ -472,6 +472,6 @@ def test_a_node_with_a_later_snapshot_does_not_overrule_the_serving_majority(clu
     c.launch()
     wait_for(lambda: "cannot follow the leader" in c.log(), what="the third node notices the other history")
     c.stop()
-    a.ctl("restore_queue", c.folder / "data", "forgotten")
+    a.ctl("restore_queue", c.directory / "data", "forgotten")
     assert drained(b, QUORUM) == NEW, "the messages of the majority"
     assert drained(b, "forgotten") == 3 * OLD, "the messages of the third node"

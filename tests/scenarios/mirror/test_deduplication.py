@@ -109,8 +109,8 @@ def test_messages_that_warren_moves_are_no_duplicates(cluster):
     channel.send("basic.reject", delivery_tag=channel.get("m", no_ack=False).delivery_tag, requeue=False)
     wait_for(lambda: channel.ready("parked") == 1, what="the dead letter arrives")
     b.ctl("redrive", "parked")
-    a.ctl("backup", str(cluster.folder / "backup"))
-    a.ctl("restore_queue", str(cluster.folder / "backup"), "m", "--append")
+    a.ctl("backup", str(cluster.directory / "backup"))
+    a.ctl("restore_queue", str(cluster.directory / "backup"), "m", "--append")
     assert drained(a) == [b"x", b"x"]
 
 

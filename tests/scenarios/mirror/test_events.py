@@ -19,7 +19,7 @@ def test_events_report_nodes_and_queues(cluster):
     events.await_event("node.down", node=b.name)
     moved = events.await_event("queue.owner.changed", name="m", vhost="/", previous_node=b.name)
     assert moved["node"] in (a.name, c.name), moved
-    short_of_disk = cluster.folder / "b.conf"
+    short_of_disk = cluster.directory / "b.conf"
     short_of_disk.write_text("disk_free_limit.absolute = 1000TB\n")
     b.start("--config", str(short_of_disk))
     cluster.await_running(a, b, c)

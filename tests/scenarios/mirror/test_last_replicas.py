@@ -99,11 +99,11 @@ def test_two_nodes_serve_after_all_three_went_down(cluster, number):
 
 def with_bad_sector(cluster, *kinds):
     """Node a owns the quorum queue m, and cannot read a message of it. Returns the disks, the node and the messages."""
-    disks = UnhealthyDisks(cluster.folder)
+    disks = UnhealthyDisks(cluster.directory)
     cluster.environment |= disks.environment
     a, *_ = declared_quorum(cluster.form(*kinds, options=cluster.configured(PAGED)))
     bodies = [body.ljust(1000, b".") for body in numbered(1000, "stored ")]
-    body, path = fill_and_page_out(a, bodies), a.folder / "data/store/bodies"
+    body, path = fill_and_page_out(a, bodies), a.directory / "data/store/bodies"
     disks.break_sector(path, path.read_bytes().find(body))
     return disks, a, bodies
 
@@ -139,10 +139,10 @@ def test_a_clone_does_not_displace_its_original(cluster):
     cluster.await_running(a, b, c)
     a.declare(queue="m", durable=True)
     fill(b, OLD)
-    subprocess.run(["cp", "-a", "--sparse=always", a.folder / "data", clone.folder / "data"], check=True)
-    (clone.folder / "run").mkdir(mode=0o700)
+    subprocess.run(["cp", "-a", "--sparse=always", a.directory / "data", clone.directory / "data"], check=True)
+    (clone.directory / "run").mkdir(mode=0o700)
     clone.name, clone.ports = a.name, a.ports
-    clone.environment["WARREN_RUN_DIR"] = str(clone.folder / "run")
+    clone.environment["WARREN_RUN_DIR"] = str(clone.directory / "run")
     clone.launch()
     wait_for(lambda: "already connected from another host" in clone.log(), what="the clone is refused")
     fill(b, NEW)

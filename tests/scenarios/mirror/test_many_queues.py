@@ -12,7 +12,7 @@ def test_mirrored_queues_fail_over_in_parts(cluster):
     """More than a thousand mirrored queues keep their messages when their owner dies, and when the next one stops."""
     a, b, c = cluster.form("disc", "disc", "disc")
     policy(a, ha_sync_mode="automatic")
-    file = cluster.folder / "definitions.json"
+    file = cluster.directory / "definitions.json"
     file.write_text(json.dumps({"queues": [{"name": name} for name in QUEUES]}))
     a.ctl("import_definitions", "-p", "/", file)
     checked = (QUEUES[0], QUEUES[600], QUEUES[-1])

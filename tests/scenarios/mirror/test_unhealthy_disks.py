@@ -16,7 +16,7 @@ BUSY_FOR = 3  # seconds; longer than a node is awaited whose queues cannot fail 
 
 @pytest.fixture
 def disks(cluster):
-    disks = UnhealthyDisks(cluster.folder)
+    disks = UnhealthyDisks(cluster.directory)
     cluster.environment |= disks.environment
     return disks
 

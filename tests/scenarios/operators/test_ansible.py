@@ -15,8 +15,8 @@ def play(node):
     environment = {
         **node.environment,
         "ANSIBLE_COLLECTIONS_PATH": str(CACHE),
-        "ANSIBLE_LOCAL_TEMP": str(node.cluster.folder / "ansible"),
-        "ANSIBLE_REMOTE_TEMP": str(node.cluster.folder / "ansible"),
+        "ANSIBLE_LOCAL_TEMP": str(node.cluster.directory / "ansible"),
+        "ANSIBLE_REMOTE_TEMP": str(node.cluster.directory / "ansible"),
         "ANSIBLE_NOCOLOR": "1",
     }
     variables = f"http_port={node.http_port} amqp_port={node.port} ansible_python_interpreter=/usr/bin/python3"

@@ -46,7 +46,7 @@ def test_definitions_move_from_and_to_rabbitmq(cluster):
     assert request(old.http_port, "definitions", method="POST", body=a_shop())[0] == 204
     before = exported(old)
 
-    file = cluster.folder / "definitions.json"
+    file = cluster.directory / "definitions.json"
     file.write_text(json.dumps(before))
     rabbit.ctl("import_definitions", file)
     for user in ALGORITHMS:
@@ -56,7 +56,7 @@ def test_definitions_move_from_and_to_rabbitmq(cluster):
     assert b.rows("list_user_limits", "--user", "md5") == {"max-connections": 5}, "the limits of a user"
     the_shop_works(b, c)
 
-    saved = cluster.folder / "saved.json"
+    saved = cluster.directory / "saved.json"
     c.ctl("export_definitions", saved)
     for path in ("vhosts/shop", "users/locked", *(f"users/{user}" for user in ALGORITHMS)):
         assert request(old.http_port, path, method="DELETE")[0] == 204, f"the status of DELETE {path}"

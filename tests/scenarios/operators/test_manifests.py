@@ -16,10 +16,10 @@ def read_compose_file(variables):
 
 
 def environment_of(service, cluster):
-    """The shared volume is a folder of the test."""
+    """The shared volume is a directory of the test."""
     variables = {name: value or "" for name, value in service["environment"].items()}
     assert f"secret:{variables['WARREN_SECRET_FILE'].rpartition('/')[0]}" in service["volumes"]
-    return variables | {"WARREN_SECRET_FILE": str(cluster.folder / "shared-cookie")}
+    return variables | {"WARREN_SECRET_FILE": str(cluster.directory / "shared-cookie")}
 
 
 def test_compose_file_needs_a_password_to_leave_localhost(cluster):

@@ -93,7 +93,7 @@ def test_nagios_check_reports_partitions(cluster):
     """check_rabbitmq_partition is CRITICAL while a node cannot reach others that are listed as running."""
     names = ("mq1", "mq2", "mq3")
     network = Hosts(cluster, names)
-    config = cluster.folder / "partitioned.conf"
+    config = cluster.directory / "partitioned.conf"
     seeds = "".join(f"cluster_formation.classic_config.nodes.{i} = rabbit@{name}\n" for i, name in enumerate(names))
     config.write_text(f"loopback_users = none\n{seeds}")
     hosts = [HostedNode(cluster, network, name, "--config", str(config)) for name in names]

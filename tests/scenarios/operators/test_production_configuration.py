@@ -34,11 +34,11 @@ DEFINITIONS = {
 
 
 def install(cluster):
-    """Puts the configuration with certificates and definitions into folders of the cluster.
+    """Puts the configuration with certificates and definitions into directories of the cluster.
 
     Returns the file and the authority.
     """
-    etc, log = cluster.folder / "etc", cluster.folder / "log"
+    etc, log = cluster.directory / "etc", cluster.directory / "log"
     (etc / "tls").mkdir(parents=True)
     authority = Authority(cluster)
     shutil.copy(authority.certificate, etc / "tls/ca.pem")
@@ -58,7 +58,7 @@ def install(cluster):
 
 
 def started(cluster):
-    """Starts the nodes with no other option than their names and folders.
+    """Starts the nodes with no other option than their names and directories.
 
     Returns them and a TLS context for clients.
     """
@@ -97,7 +97,7 @@ def test_production_configuration_takes_effect(cluster):
     for number, node in enumerate(hosts):
         with urllib.request.urlopen(f"http://{node.address}:15692/metrics", timeout=20) as response:
             assert b"rabbitmq_identity_info" in response.read(), f"node {number + 1} has no metrics"
-        log = cluster.folder / "log" / node.short / "rabbit.log"
+        log = cluster.directory / "log" / node.short / "rabbit.log"
         text = log.read_text()
         assert text and "accepting AMQP connection" not in text, f"the log {log}"
 

@@ -54,10 +54,10 @@ def test_definitions_keep_the_number_of_partitions(cluster):
     """An export has the queue once, and its import has the present number of partitions."""
     node, _ = alone(cluster, 2)
     node.ctl("set_partitions", "q", "5")
-    node.ctl("export_definitions", cluster.folder / "d.json")
-    assert [queue["partitions"] for queue in json.loads((cluster.folder / "d.json").read_text())["queues"]] == [5]
+    node.ctl("export_definitions", cluster.directory / "d.json")
+    assert [queue["partitions"] for queue in json.loads((cluster.directory / "d.json").read_text())["queues"]] == [5]
     other = cluster.node("b").start()
-    other.ctl("import_definitions", cluster.folder / "d.json")
+    other.ctl("import_definitions", cluster.directory / "d.json")
     declare(other, 2)
     assert lengths(other) == [0] * 5
 

@@ -24,15 +24,15 @@ PROGRAMS = pathlib.Path(__file__).with_name("programs")
 MOVES, KILLS = 500, 5
 
 
-def commands(folder):
+def commands(directory):
     require_programs("javac", "java", "node")
     for name in ("java", "amqplib-0.10.9"):
         require_file(CACHE / name, "tests/clients/install.sh")
     jars = f"{CACHE}/java/*"
-    subprocess.run(["javac", "-cp", jars, "-d", folder, PROGRAMS / "Keyed.java"], check=True)
+    subprocess.run(["javac", "-cp", jars, "-d", directory, PROGRAMS / "Keyed.java"], check=True)
     return {
         "pika": ["/usr/bin/python3", PROGRAMS / "keyed.py"],
-        "java": ["java", "-Xshare:auto", "-XX:TieredStopAtLevel=1", "-cp", f"{jars}:{folder}", "Keyed"],
+        "java": ["java", "-Xshare:auto", "-XX:TieredStopAtLevel=1", "-cp", f"{jars}:{directory}", "Keyed"],
         "amqplib": ["env", f"NODE_PATH={CACHE}/amqplib-0.10.9/node_modules", "node", PROGRAMS / "keyed.js"],
     }
 
@@ -98,7 +98,7 @@ def test_clients_keep_their_order_through_all_changes(cluster):
     declare(members[0], 4)
     clients = [
         Client(name, words, members[turn:] + members[:turn])
-        for turn, (name, words) in enumerate(commands(cluster.folder).items())
+        for turn, (name, words) in enumerate(commands(cluster.directory).items())
     ]
     for client in clients:
         client.start()

@@ -9,7 +9,7 @@ ensure_packages python3-h2 python3-pip libfaketime iproute2 openssl
 command -v javac >/dev/null || ensure_packages default-jdk-headless
 command -v mvn >/dev/null || ensure_packages maven
 
-# A folder is complete when it has a copy of the list that it was made from.
+# A directory is complete when it has a copy of the list that it was made from.
 if ! cmp -s pom.xml "$CACHE/nacos-java/pom.xml"; then
   rm -rf "$CACHE/nacos-java"
   MAVEN_OPTS="${MAVEN_OPTS:-} -XX:TieredStopAtLevel=1" mvn -B -q dependency:copy-dependencies -DoutputDirectory="$CACHE/nacos-java"

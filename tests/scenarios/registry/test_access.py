@@ -5,7 +5,7 @@ import urllib.error
 
 import pytest
 
-from tests.support.logins.servers import Service
+from tests.support.auth.servers import Service
 from tests.support.ports import free_port
 from tests.support.registry.grpc_client import Grpc
 from tests.support.registry.http_client import (

@@ -63,7 +63,7 @@ def test_an_export_can_be_imported(cluster):
     node = single(cluster)
     add_vhost(node, "copy")
     node.ctl("set_config", "a:b.c", "größe: 1\r\n", "--type", "yaml", "--group", "null")
-    file = str(cluster.folder / "configs.zip")
+    file = str(cluster.directory / "configs.zip")
     node.ctl("export_configs", file)
     node.ctl("import_configs", "-p", "copy", file)
     assert configs(node, "-p", "copy") == [("a:b.c", "yaml", 12)]
@@ -105,7 +105,7 @@ INVALID = {
     "a 'metadata' list": lambda: zip_of({"G/a": "text", ".metadata.yml": "[" * 1_000_000}),
     "not valid YAML": lambda: zip_of({"G/a": "text", ".metadata.yml": "a: 'b"}),
     "%TAG": lambda: zip_of({"G/a": "text", ".metadata.yml": "%TAG !a! b\n---\n"}),
-    "at the top": lambda: zip_of({"folder/G/a": "text", "folder/.metadata.yml": LIST}),
+    "at the top": lambda: zip_of({"directory/G/a": "text", "directory/.metadata.yml": LIST}),
     "contains no configs": lambda: zip_of({"a": "text"}),
 }
 

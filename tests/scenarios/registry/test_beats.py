@@ -191,7 +191,7 @@ class ShiftedNode(RegistryNode):
             pytest.skip("shifted clocks need libfaketime")
         self.http_port = free_port()
         super().__init__(cluster, name, f"{STEADY}management.tcp.port = {self.http_port}\n")
-        self.clock = self.folder / "clock"
+        self.clock = self.directory / "clock"
         self.clock.write_text(f"{hours:+}h\n")
         options = {
             "TIMESTAMP_FILE": self.clock,
@@ -207,8 +207,8 @@ class ShiftedNode(RegistryNode):
         )
 
     def shift(self, hours):
-        (self.folder / "new clock").write_text(f"{hours:+}h\n")
-        (self.folder / "new clock").rename(self.clock)
+        (self.directory / "new clock").write_text(f"{hours:+}h\n")
+        (self.directory / "new clock").rename(self.clock)
         wait_for(lambda: round((self.time() - time.time()) / 3600) == hours, what="the clock has jumped")
 
     def time(self):

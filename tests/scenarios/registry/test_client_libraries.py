@@ -30,11 +30,11 @@ def installed(name):
 class Program:
     def __init__(self, cluster, command):
         self.results, self.notices = queue.Queue(), []
-        with open(cluster.folder / "client.log", "wb") as log:
-            environment = {"PATH": os.environ["PATH"], "HOME": str(cluster.folder)}  # without proxies
+        with open(cluster.directory / "client.log", "wb") as log:
+            environment = {"PATH": os.environ["PATH"], "HOME": str(cluster.directory)}  # without proxies
             self.process = subprocess.Popen(
                 command,
-                cwd=cluster.folder,
+                cwd=cluster.directory,
                 env=environment,
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,
@@ -132,9 +132,9 @@ def test_java_client_works_through_kills(cluster):
     require_programs("javac", "java")
     jars, options = f"{installed('nacos-java')}/*", ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
     javac = ["javac", *(f"-J{one}" for one in options), "-proc:none"]
-    subprocess.run([*javac, "-cp", jars, "-d", cluster.folder, PROGRAMS / "Driven.java"], check=True)
+    subprocess.run([*javac, "-cp", jars, "-d", cluster.directory, PROGRAMS / "Driven.java"], check=True)
     work_through_kills(
-        cluster, ["java", *options, f"-Duser.home={cluster.folder}", "-cp", f"{jars}:{cluster.folder}", "Driven"]
+        cluster, ["java", *options, f"-Duser.home={cluster.directory}", "-cp", f"{jars}:{cluster.directory}", "Driven"]
     )
 
 

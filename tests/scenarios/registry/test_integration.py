@@ -59,7 +59,7 @@ def test_the_ports_have_the_configured_address(cluster):
 
 def test_guest_logs_in_only_from_this_host(cluster):
     """From another host guest gets no token and cannot use a password, while another user can."""
-    network, config = Network(cluster, 1), cluster.folder / "far.conf"
+    network, config = Network(cluster, 1), cluster.directory / "far.conf"
     config.write_text("registry.tcp.port = 8848\nregistry.tcp.ip = 0.0.0.0\n")
     node = NamespacedNode(cluster, "a", ["--config", str(config)], network, 1)
     node.registry_port = 8848

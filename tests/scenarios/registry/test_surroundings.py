@@ -68,7 +68,7 @@ def test_one_vhost_cannot_fill_the_registry(cluster):
 def test_slow_names_of_one_vhost_do_not_delay_the_probes_of_another(cluster):
     """An instance becomes healthy while the lookups of many names of another vhost hang."""
     # The resolver reads this file before it asks a name server for a name without dots, and so waits for ever.
-    os.mkfifo(aliases := cluster.folder / "aliases")
+    os.mkfifo(aliases := cluster.directory / "aliases")
     cluster.environment["HOSTALIASES"] = str(aliases)
     node = single(cluster, probes="true")
     add_vhost(node, "other")

@@ -170,7 +170,7 @@ def test_links_start_from_a_definitions_file(cluster):
         "queues": [{"vhost": "/", "name": "out"}],
         "bindings": [{"vhost": "/", "source": "later", "destination": "out"}],
     }
-    file = cluster.folder / "definitions.json"
+    file = cluster.directory / "definitions.json"
     file.write_text(json.dumps(definitions))
     (node,) = operated(cluster, ("a",), f"load_definitions = {file}\n", host="localhost")
     wait_for(lambda: node.rows("federation_status", "status") == [{"status": "running"}])

@@ -88,7 +88,7 @@ class Soak:
 def soak(request):
     minutes = request.config.getoption("minutes") or 60
     with running_cluster(request) as cluster:
-        print(f"logs and data are in {cluster.folder}, and stay there after a failure", flush=True)
+        print(f"logs and data are in {cluster.directory}, and stay there after a failure", flush=True)
         members = form(cluster)
         flows.define(*members)
         all_flows = flows.new_flows()

@@ -111,14 +111,14 @@ def write(archive):
         for queue in "quorum", "stream", "deduplicating":
             await_members(a, "abc", queue)
         add_messages(a)
-        a.ctl("backup", cluster.folder / "backup")
+        a.ctl("backup", cluster.directory / "backup")
         # One node stops in order and two crash, so a later version must read both kinds of directory.
         c.stop()
         a.kill()
         b.kill()
         with tarfile.open(archive, "w:xz") as tar:
             for path in "backup", *(f"{node.short}/data" for node in nodes):
-                tar.add(cluster.folder / path, path, filter=anonymous)
+                tar.add(cluster.directory / path, path, filter=anonymous)
 
 
 if __name__ == "__main__":

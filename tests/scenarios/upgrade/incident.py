@@ -210,7 +210,7 @@ def write(incident, archive):
         WRITERS[incident](nodes)
         with tarfile.open(archive, "x:xz") as tar:
             for node in nodes:
-                tar.add(node.folder / "data", f"{node.short}/data", filter=anonymous)
+                tar.add(node.directory / "data", f"{node.short}/data", filter=anonymous)
 
 
 def write_missing():

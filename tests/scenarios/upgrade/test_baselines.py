@@ -17,7 +17,7 @@ def archive(request):
 
 
 def unpack(archive, cluster, *paths):
-    subprocess.run(["tar", "--no-same-owner", "-xf", archive, "-C", cluster.folder, *paths], check=True)
+    subprocess.run(["tar", "--no-same-owner", "-xf", archive, "-C", cluster.directory, *paths], check=True)
 
 
 def check_definitions(node):
@@ -79,7 +79,7 @@ def test_backup_of_a_release_is_restored(cluster, archive):
     """A node that is restored from the backup of a released version has its definitions and messages."""
     node, *_ = nodes_of(cluster, fixed_ports=False)
     unpack(archive, cluster, "backup")
-    node.ctl("restore", cluster.folder / "backup", node.folder / "data")
+    node.ctl("restore", cluster.directory / "backup", node.directory / "data")
     await_latest_level(node.start())
     check_definitions(node)
     check_messages(node)

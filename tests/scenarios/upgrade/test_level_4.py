@@ -32,7 +32,7 @@ def test_an_idle_side_wins_by_its_name_while_the_versions_are_mixed(cluster, upg
 def test_the_cluster_port_requires_encryption_after_the_upgrade(cluster):
     """A program of 0.6.0, which cannot encrypt, is served while the versions are mixed, and refused afterwards."""
     first, last = nodes = mirrored(cluster, "disc", "disc")
-    elsewhere = {"RABBITMQ_DIST_PORT": str(first.cluster_port), "WARREN_RUN_DIR": str(cluster.folder / "no-sockets")}
+    elsewhere = {"RABBITMQ_DIST_PORT": str(first.cluster_port), "WARREN_RUN_DIR": str(cluster.directory / "no-sockets")}
     command = [BASELINE / "warrenctl", "-n", first.name, "list_users"]
 
     def is_served():
@@ -76,8 +76,8 @@ def test_an_idle_side_and_a_used_side_of_different_levels_agree(cluster, upgrade
 
 def force_old_backup(node, backup):
     """Restores a node with the binaries of 0.6.0, and makes it serve alone."""
-    shutil.rmtree(node.folder / "data")
-    restored = node.run_ctl(BASELINE, ("restore", backup, node.folder / "data"))
+    shutil.rmtree(node.directory / "data")
+    restored = node.run_ctl(BASELINE, ("restore", backup, node.directory / "data"))
     assert restored.returncode == 0, restored.stderr
     node.version = BASELINE
     node.launch().await_operators()
@@ -90,7 +90,7 @@ def test_a_forced_node_of_the_old_version_is_followed_only_after_its_upgrade(clu
     """Nodes at level 4 keep serving, and ask for an upgrade, when a 0.6.0 node is restored from an old backup and
     forced. They follow it once it runs the new version, and no confirmed message of either side is lost."""
     forced, *others = nodes = mirrored(cluster, *["disc"] * size)
-    first, backup = others[0], cluster.folder / "backup"
+    first, backup = others[0], cluster.directory / "backup"
     fill(forced, BACKED_UP)
     forced.ctl("backup", "--node-only", backup)
     for node in nodes:

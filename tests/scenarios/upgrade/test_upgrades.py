@@ -19,7 +19,7 @@ pytestmark = needs_versions
 
 
 def baseline_cluster(cluster):
-    config = cluster.folder / "paged.conf"
+    config = cluster.directory / "paged.conf"
     config.write_text(PAGED)
     first, *others = [cluster.node(name, "--config", str(config)) for name in "abc"]
     for node in first, *others:

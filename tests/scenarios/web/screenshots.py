@@ -1,6 +1,6 @@
 """Writes the pictures of the management UI in docs/screenshots. It takes a minute, until the charts have data.
 
-With a folder as its argument, it writes every page there instead: for a desktop and a phone, light and dark, and some
+With a directory as its argument, it writes every page there instead: for a desktop and a phone, light and dark, and some
 again with a dead node and an alarm. It fails if a chart is empty, or if axe-core has a serious finding.
 """
 
@@ -17,7 +17,7 @@ from tests.support.waiting import wait_for
 from tests.support.web.browser import PAGES, Browser
 from tests.support.web.shop import shop
 
-FOLDER = ROOT / "docs/screenshots"
+DIRECTORY = ROOT / "docs/screenshots"
 SIZES = {"desktop": (1280, 860), "phone": (375, 740)}
 CHARTS_HAVE_DATA = """return [...document.querySelectorAll('canvas')].every((canvas) =>
     Chart.getChart(canvas).data.datasets.some((series) => series.data.some((point) => point.y > 0)))"""
@@ -56,7 +56,7 @@ def save_for_guide(a, c):
     def save(name, *texts):
         browser.see(*texts)
         browser.await_charts()
-        browser.driver.save_screenshot(str(FOLDER / f"{name}.png"))
+        browser.driver.save_screenshot(str(DIRECTORY / f"{name}.png"))
 
     save("overview")
     browser.open("Exchanges", "shop")
@@ -81,7 +81,7 @@ def save_for_guide(a, c):
     save("phone")
 
 
-def save_pages(browser, folder, addresses, before=lambda: None):
+def save_pages(browser, directory, addresses, before=lambda: None):
     """`addresses`: by the names of their files."""
     for name, address in addresses.items():
         before()
@@ -100,11 +100,11 @@ def save_pages(browser, folder, addresses, before=lambda: None):
             may_be_idle = name in ("stream", "channel") or name.startswith("damaged")
             assert may_be_idle or browser.script(CHARTS_HAVE_DATA), f"a chart of {name} is empty"
             browser.resize(width, browser.script("return document.documentElement.scrollHeight"))
-            browser.driver.save_screenshot(str(folder / f"{name}-{size}-{theme}.png"))
+            browser.driver.save_screenshot(str(directory / f"{name}-{size}-{theme}.png"))
             browser.script("document.querySelector('.settings button').click()")  # the theme, without opening the menu
 
 
-def save_all(cluster, folder, a, c):
+def save_all(cluster, directory, a, c):
     api = Api(a)
     busy = next(queue["name"] for queue in api.get("queues") if queue["name"].startswith("orders.events"))
     api.put(
@@ -137,12 +137,12 @@ def save_all(cluster, folder, a, c):
         api.post("exchanges/%2F/shop/publish", message)
 
     browser = Browser(a).log_in()
-    save_pages(browser, folder, addresses, keep_charts_busy)
+    save_pages(browser, directory, addresses, keep_charts_busy)
     c.kill()
     a.ctl("set_vm_memory_high_watermark", "absolute", "1MB")
     browser.see("is down", "Memory alarm")
     damaged = ("overview", "queues", "stream", "cluster", "nodes")
-    save_pages(browser, folder, {f"damaged-{name}": addresses[name] for name in damaged})
+    save_pages(browser, directory, {f"damaged-{name}": addresses[name] for name in damaged})
     node = with_registry(cluster).node
     register(node, 80, ephemeral="false")
     node.ctl("set_config", "app", "timeout: 5")
@@ -152,18 +152,18 @@ def save_all(cluster, folder, a, c):
         "configs": "configs",
         "config": "configs/%2F/DEFAULT_GROUP/app",
     }
-    save_pages(Browser(node).log_in(), folder, addresses)
+    save_pages(Browser(node).log_in(), directory, addresses)
 
 
-def main(folder=None):
+def main(directory=None):
     with Cluster() as cluster:
         a, _, c = shop(cluster)
         add_other_queues(a)
         wait_for(lambda: visit_briefly(a) or Api(a).get("overview")["message_stats"]["publish"] > 25_000, 120)
-        if folder is None:
+        if directory is None:
             return save_for_guide(a, c)
-        pathlib.Path(folder).mkdir(parents=True, exist_ok=True)
-        return save_all(cluster, pathlib.Path(folder), a, c)
+        pathlib.Path(directory).mkdir(parents=True, exist_ok=True)
+        return save_all(cluster, pathlib.Path(directory), a, c)
 
 
 if __name__ == "__main__":

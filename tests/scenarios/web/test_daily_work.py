@@ -196,7 +196,7 @@ def test_forms_offer_keys_and_work_on_several_objects(cluster):
     browser.click("Add / update policy")
     wait_for(lambda: [one["definition"] for one in api.get("policies")] == [{"ha-mode": "all"}], what="the policy")
     edit_user(api, browser)
-    import_once(cluster.folder, api, browser)
+    import_once(cluster.directory, api, browser)
     browser.check_console()
 
 
@@ -252,14 +252,14 @@ def edit_user(api, browser):
     wait_for(lambda: "7" not in browser.texts("td"), what="the limit is removed")
 
 
-def import_once(folder, api, browser):
+def import_once(directory, api, browser):
     """The browser delays the response until the test has seen the progress."""
     queues = [{"name": f"i{number}", "vhost": "/", "durable": True, "auto_delete": False} for number in range(50)]
-    (folder / "many.json").write_text(json.dumps({"queues": queues}))
+    (directory / "many.json").write_text(json.dumps({"queues": queues}))
     browser.open("Definitions")
     browser.script("""const real = fetch, released = new Promise((resolve) => (window.release = resolve)); window.imports = 0;
         fetch = (url, options) => options.method === "POST" ? (++imports, real(url, options).finally(() => released)) : real(url, options)""")
-    browser.submit("Upload broker definitions", confirm=True, file=str(folder / "many.json"))
+    browser.submit("Upload broker definitions", confirm=True, file=str(directory / "many.json"))
     browser.see("Upload broker definitions: 50 queues and 0 exchanges added")
     browser.script("document.forms[1].requestSubmit(); release()")
     browser.see("Definitions imported.")

@@ -78,15 +78,15 @@ def test_a_hanging_consumer_is_traced_to_its_connection(cluster):
 
 def test_a_listed_backup_is_restored_with_its_command(cluster):
     """Before the first backup, the page explains the settings."""
-    folder = cluster.folder / "backups"
-    folder.mkdir()
-    api = single(cluster, f"backup.directory = {folder}")
+    directory = cluster.directory / "backups"
+    directory.mkdir()
+    api = single(cluster, f"backup.directory = {directory}")
     api.node.declare(queue="orders", durable=True)
     assert api.publish("orders", delivery_mode=2)
     browser = Browser(api.node).log_in()
     browser.open("Backups")
     browser.see("No backups found", "backup.directory = ")
-    api.node.ctl("backup", str(folder / "monday"))
+    api.node.ctl("backup", str(directory / "monday"))
     api.delete("queues/%2F/orders")
     browser.refresh()
     browser.see(" s old, ", "cluster backup", "empty data directory")

@@ -73,32 +73,32 @@ def test_a_frozen_node_is_noticed_and_rates_are_present_ones(cluster):
 
 
 def test_backups_show_their_time_and_errors_and_a_lost_login_shows_the_form(cluster):
-    folder = cluster.folder / "backups"
-    folder.mkdir()
-    api = single(cluster, f"backup.directory = {folder}")
-    api.node.ctl("backup", str(cluster.folder / "old"))
-    started = re.search(r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d", (cluster.folder / "old/contents").read_text())[0]
+    directory = cluster.directory / "backups"
+    directory.mkdir()
+    api = single(cluster, f"backup.directory = {directory}")
+    api.node.ctl("backup", str(cluster.directory / "old"))
+    started = re.search(r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d", (cluster.directory / "old/contents").read_text())[0]
 
     def has_newer_backup():
-        shutil.rmtree(folder / "new", ignore_errors=True)
-        api.node.ctl("backup", str(folder / "new"))
+        shutil.rmtree(directory / "new", ignore_errors=True)
+        api.node.ctl("backup", str(directory / "new"))
         return api.get("backups")[0]["created_at"] > started
 
     wait_for(has_newer_backup)
-    shutil.copytree(cluster.folder / "old", folder / "old", copy_function=shutil.copyfile)
-    (folder / "old/store").touch()
+    shutil.copytree(cluster.directory / "old", directory / "old", copy_function=shutil.copyfile)
+    (directory / "old/store").touch()
     browser = Browser(api.node).log_in()
     browser.open("Backups")
     assert [path.rsplit("/", 1)[1] for path in browser.texts(".backup dd:nth-of-type(2)")] == ["new", "old"]
     browser.see(f"{started} UTC")
     # Root can write to a directory whatever its mode is.
-    shutil.rmtree(folder)
-    folder.touch()
-    await_text(browser, f"cannot write backups to {folder}: Not a directory")
+    shutil.rmtree(directory)
+    directory.touch()
+    await_text(browser, f"cannot write backups to {directory}: Not a directory")
     assert "No backups found" not in browser.text()
-    (cluster.folder / "users.json").write_text(json.dumps({"users": [{"name": "guest", "password": "other", "tags": ["administrator"]}]}))
+    (cluster.directory / "users.json").write_text(json.dumps({"users": [{"name": "guest", "password": "other", "tags": ["administrator"]}]}))
     browser.open("Definitions")
-    browser.submit("Upload broker definitions", confirm=True, file=str(cluster.folder / "users.json"))
+    browser.submit("Upload broker definitions", confirm=True, file=str(cluster.directory / "users.json"))
     browser.see("Your session has ended.", "Username")
     browser.check_console()
 

@@ -176,9 +176,9 @@ def test_definitions_are_exported_and_imported(cluster):
     """An exported file restores a deleted queue, also with an argument that a JavaScript number cannot hold."""
     api, arguments = single(cluster), {"serial": 2**62 + 1}
     api.put("queues/%2F/q", {"durable": True, "arguments": arguments})
-    browser, saved = Browser(api.node).log_in(), cluster.folder / "definitions.json"
+    browser, saved = Browser(api.node).log_in(), cluster.directory / "definitions.json"
     browser.driver.execute_cdp_cmd(
-        "Browser.setDownloadBehavior", {"behavior": "allow", "downloadPath": str(cluster.folder)}
+        "Browser.setDownloadBehavior", {"behavior": "allow", "downloadPath": str(cluster.directory)}
     )
     browser.open("Definitions")
     browser.submit("Download broker definitions")

@@ -58,10 +58,10 @@ def test_an_operator_drains_an_instance_and_edits_a_value(cluster):
     browser.see("Config saved.")
     assert node.rows("list_configs", "name", "type")[1] == {"name": "new", "type": "yaml"}
 
-    with zipfile.ZipFile(cluster.folder / "nacos.zip", "w") as archive:
+    with zipfile.ZipFile(cluster.directory / "nacos.zip", "w") as archive:
         archive.writestr("DEFAULT_GROUP/imported", "größe")
     browser.open("Configs")
-    browser.submit("Import", file=str(cluster.folder / "nacos.zip"))
+    browser.submit("Import", file=str(cluster.directory / "nacos.zip"))
     browser.see("Configs imported: 1")
     assert node.ctl("get_config", "imported") == "größe"
     assert browser.script("return document.images.length") == 0, "injected elements"

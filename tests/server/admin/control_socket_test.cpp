@@ -26,8 +26,8 @@ TEST_CASE("only the owner can use the socket, and socket and pid file disappear 
   std::string socket, pid_file;
   {
     RunningSocket node([](manage::OperationRequest, ResultHandler) {});
-    socket = manage::socket_path(node.folder(), "a@h");
-    pid_file = manage::pid_path(node.folder(), "a@h");
+    socket = manage::socket_path(node.directory(), "a@h");
+    pid_file = manage::pid_path(node.directory(), "a@h");
     struct stat facts;
     REQUIRE(::stat(socket.c_str(), &facts) == 0);
     CHECK((facts.st_mode & 0777) == 0600);
@@ -42,10 +42,10 @@ TEST_CASE("the socket of a dead node is replaced, that of a running node is not"
   boost::asio::io_context context;
   RunningSocket node([](manage::OperationRequest, ResultHandler) {});
   ControlSocket second(context, [](manage::OperationRequest, ResultHandler) {});
-  CHECK(second.open(node.folder(), "a@h").find("already running") != std::string::npos);
-  const std::string left_behind = manage::socket_path(node.folder(), "b@h");
+  CHECK(second.open(node.directory(), "a@h").find("already running") != std::string::npos);
+  const std::string left_behind = manage::socket_path(node.directory(), "b@h");
   std::ofstream(left_behind) << "";
-  CHECK(second.open(node.folder(), "b@h").empty());
+  CHECK(second.open(node.directory(), "b@h").empty());
 }
 
 TEST_CASE("open() returns the reason of a failure") {

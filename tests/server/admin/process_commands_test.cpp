@@ -5,7 +5,7 @@
 #include "server/amqp_listeners.hpp"
 #include "server/log/log_writer.hpp"
 #include "server/shard_thread.hpp"
-#include "tests/server/log/log_folder.hpp"
+#include "tests/server/log/log_directory.hpp"
 
 namespace warren::server::testing {
 namespace {
@@ -19,14 +19,14 @@ std::string text_of_log(const std::string& path, const manage::ReadLog& wanted) 
 }  // namespace
 
 TEST_CASE("the last lines of a log are read, without an incomplete one") {
-  const LogFolder folder;
-  const std::string path = folder.name("log");
+  const LogDirectory directory;
+  const std::string path = directory.name("log");
   std::ofstream(path) << "one\ntwo\nthree\nunfin";
   CHECK(text_of_log(path, {2}) == "two\nthree");
   CHECK(text_of_log(path, {3}) == "one\ntwo\nthree");
   CHECK(text_of_log(path, {100}) == "one\ntwo\nthree");
   CHECK(integer_of(*read_log(path, {1}), "offset") == 14);
-  CHECK_FALSE(read_log(folder.name("missing"), {1}).ok());
+  CHECK_FALSE(read_log(directory.name("missing"), {1}).ok());
 }
 
 TEST_CASE("the log in memory keeps whole lines within its limit, and their positions") {
@@ -41,8 +41,8 @@ TEST_CASE("the log in memory keeps whole lines within its limit, and their posit
 }
 
 TEST_CASE("a log is continued at a position, and at the beginning of a shorter file") {
-  const LogFolder folder;
-  const std::string path = folder.name("log");
+  const LogDirectory directory;
+  const std::string path = directory.name("log");
   std::ofstream(path) << "one\ntwo\n";
   CHECK(text_of_log(path, {1, 4}) == "two");
   CHECK(text_of_log(path, {1, 8}).empty());
@@ -50,12 +50,12 @@ TEST_CASE("a log is continued at a position, and at the beginning of a shorter f
 }
 
 TEST_CASE("log levels change until the process ends, and unknown ones are rejected") {
-  const LogFolder folder;
+  const LogDirectory directory;
   Settings settings;
   settings.listen_address = "127.0.0.1";
   settings.amqp_port = 0;
   settings.log.console = false;
-  settings.log.file = folder.name("log");
+  settings.log.file = directory.name("log");
   settings.log.categories["queue"] = LogLevel::error;
   LogWriter log(settings.log, "a@h");
   boost::asio::io_context context;

@@ -25,8 +25,8 @@ namespace warren::server::testing {
 class RunningSocket {
  public:
   explicit RunningSocket(RequestHandler on_request) : socket_(context_, std::move(on_request)) {
-    REQUIRE(::mkdtemp(folder_.data()) != nullptr);
-    REQUIRE(socket_.open(folder_, "a@h").empty());
+    REQUIRE(::mkdtemp(directory_.data()) != nullptr);
+    REQUIRE(socket_.open(directory_, "a@h").empty());
     thread_ = std::thread([this] { context_.run(); });
   }
   ~RunningSocket() {
@@ -35,14 +35,14 @@ class RunningSocket {
       context_.stop();
     });
     thread_.join();
-    ::rmdir(folder_.c_str());
+    ::rmdir(directory_.c_str());
   }
 
-  const std::string& folder() const { return folder_; }
-  ctl::SocketNodeClient client() const { return {"a@h", {folder_}}; }
+  const std::string& directory() const { return directory_; }
+  ctl::SocketNodeClient client() const { return {"a@h", {directory_}}; }
 
  private:
-  std::string folder_ = "/tmp/control_test.XXXXXX";
+  std::string directory_ = "/tmp/control_test.XXXXXX";
   boost::asio::io_context context_{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_guard_{context_.get_executor()};
   ControlSocket socket_;
@@ -55,7 +55,7 @@ class RawClient {
   explicit RawClient(const RunningSocket& node) : socket_(::socket(AF_UNIX, SOCK_STREAM, 0)) {
     sockaddr_un address{};
     address.sun_family = AF_UNIX;
-    const std::string path = manage::socket_path(node.folder(), "a@h");
+    const std::string path = manage::socket_path(node.directory(), "a@h");
     std::memcpy(address.sun_path, path.data(), path.size());
     REQUIRE(::connect(socket_, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0);
   }

@@ -4,7 +4,7 @@
 
 #include "manage/core/operation_table.hpp"
 #include "manage/protocol/operation.hpp"
-#include "tests/persist/disk/temporary_folder.hpp"
+#include "tests/persist/disk/temporary_directory.hpp"
 #include "tools/ctl/node/socket_client.hpp"
 
 namespace warren::startup_socket_test {
@@ -24,7 +24,7 @@ struct StartingNode {
     return result.ok() && result->ok();
   }
 
-  persist::TemporaryFolder run_dir;
+  persist::TemporaryDirectory run_dir;
   server::StartupSocket socket{named("a@h"), run_dir.path()};
 };
 

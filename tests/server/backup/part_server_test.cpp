@@ -5,9 +5,9 @@
 #include <future>
 
 #include "base/records.hpp"
-#include "persist/disk/disk_folder.hpp"
+#include "persist/disk/disk_directory.hpp"
 #include "server/shard_thread.hpp"
-#include "tests/persist/disk/temporary_folder.hpp"
+#include "tests/persist/disk/temporary_directory.hpp"
 
 namespace warren::part_server_test {
 
@@ -26,15 +26,15 @@ struct IdleNode {
     return std::get<shard::BackupResponse>(message).error;
   }
 
-  persist::TemporaryFolder temporary;
-  std::unique_ptr<persist::DiskFolder> folder = std::move(*persist::DiskFolder::open(temporary.path()));
-  std::unique_ptr<persist::FileStore> store = std::move(*persist::FileStore::open(*folder, temporary.path(), {}));
+  persist::TemporaryDirectory temporary;
+  std::unique_ptr<persist::DiskDirectory> directory = std::move(*persist::DiskDirectory::open(temporary.path()));
+  std::unique_ptr<persist::FileStore> store = std::move(*persist::FileStore::open(*directory, temporary.path(), {}));
   server::DiskThread store_thread;
   std::vector<std::unique_ptr<server::ShardThread>> shards;
   server::BackupNode node{.data_dir = temporary.path(),
                           .self = NodeId(1),
                           .name = "a",
-                          .wal_folder = *folder,
+                          .wal_directory = *directory,
                           .store = *store,
                           .store_thread = store_thread,
                           .shards = shards};

@@ -5,8 +5,8 @@
 #include <boost/asio/executor_work_guard.hpp>
 
 #include "base/password.hpp"
+#include "server/auth/login_backends.hpp"
 #include "server/clocks.hpp"
-#include "server/logins/login_backends.hpp"
 #include "server/settings/settings.hpp"
 
 namespace warren::server::http_auth_test {

@@ -55,8 +55,8 @@ std::string tls_response(std::uint16_t port) {
 }  // namespace
 
 TEST_CASE("one site is served in plain text and over TLS at the same time") {
-  const PemFolder folder;
-  const CertificateAuthority authority(folder, "ca");
+  const PemDirectory directory;
+  const CertificateAuthority authority(directory, "ca");
   const std::vector<std::uint16_t> ports = free_ports();
   HttpSite site{.on_request = echo, .on_login = echo};
   site.settings.tls = authority.create_server_files("one");

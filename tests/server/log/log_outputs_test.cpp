@@ -8,40 +8,40 @@
 #include <filesystem>
 #include <string>
 
-#include "tests/server/log/log_folder.hpp"
+#include "tests/server/log/log_directory.hpp"
 
 namespace warren::log_outputs_test {
 
 using server::LogConsole;
 using server::LogFile;
-using server::testing::LogFolder;
+using server::testing::LogDirectory;
 
 TEST_CASE("a full log file is renamed, and the oldest one is deleted") {
-  const LogFolder folder;
-  LogFile file(folder.name("logs/a.log"), 8, 2);
+  const LogDirectory directory;
+  LogFile file(directory.name("logs/a.log"), 8, 2);
   for (const char* line : {"one..\n", "two..\n", "three\n", "four.\n"}) CHECK(file.write(line));
-  CHECK(folder.text("logs/a.log") == "four.\n");
-  CHECK(folder.text("logs/a.log.0") == "three\n");
-  CHECK(folder.text("logs/a.log.1") == "two..\n");
-  CHECK_FALSE(std::filesystem::exists(folder.name("logs/a.log.2")));
+  CHECK(directory.text("logs/a.log") == "four.\n");
+  CHECK(directory.text("logs/a.log.0") == "three\n");
+  CHECK(directory.text("logs/a.log.1") == "two..\n");
+  CHECK_FALSE(std::filesystem::exists(directory.name("logs/a.log.2")));
 }
 
 TEST_CASE("a log file continues an existing one, and a new one when that was moved away") {
-  const LogFolder folder;
-  CHECK(LogFile(folder.name("a.log"), 0, 0).write("one\n"));
-  LogFile file(folder.name("a.log"), 0, 0);
+  const LogDirectory directory;
+  CHECK(LogFile(directory.name("a.log"), 0, 0).write("one\n"));
+  LogFile file(directory.name("a.log"), 0, 0);
   CHECK(file.write("two\n"));
-  std::filesystem::rename(folder.name("a.log"), folder.name("old"));
+  std::filesystem::rename(directory.name("a.log"), directory.name("old"));
   CHECK(file.write("three\n"));
-  CHECK(folder.text("old") == "one\ntwo\n");
-  CHECK(folder.text("a.log") == "three\n");
+  CHECK(directory.text("old") == "one\ntwo\n");
+  CHECK(directory.text("a.log") == "three\n");
 }
 
 TEST_CASE("a log file that cannot be opened names the reason") {
-  const LogFolder folder;
-  LogFile file(folder.path, 0, 0);
+  const LogDirectory directory;
+  LogFile file(directory.path, 0, 0);
   CHECK_FALSE(file.write("one\n"));
-  CHECK(file.error().starts_with("cannot open " + folder.path));
+  CHECK(file.error().starts_with("cannot open " + directory.path));
 }
 
 TEST_CASE("a console whose reader has stopped loses lines, and does not block") {

@@ -10,12 +10,12 @@
 #include <string>
 
 #include "persist/crc32c.hpp"
-#include "tests/persist/disk/temporary_folder.hpp"
+#include "tests/persist/disk/temporary_directory.hpp"
 
 namespace warren::server {
 namespace {
 
-using persist::TemporaryFolder;
+using persist::TemporaryDirectory;
 
 StoredIdentity sample() {
   StoredIdentity stored;
@@ -41,8 +41,8 @@ void put(const std::string& path, const std::string& bytes) {
 }  // namespace
 
 TEST_CASE("a written identity is read again, and a directory without the file has none") {
-  const TemporaryFolder folder;
-  const std::string data_dir = folder.file(".");
+  const TemporaryDirectory directory;
+  const std::string data_dir = directory.file(".");
   CHECK_FALSE(read_identity(data_dir));
   REQUIRE(write_identity(data_dir, sample()).ok());
   const auto stored = read_identity(data_dir);
@@ -60,8 +60,8 @@ TEST_CASE("a written identity is read again, and a directory without the file ha
 
 TEST_CASE(
     "after any bit flip in either file, the identity is read from the other one and the corrupt file is reported") {
-  const TemporaryFolder folder;
-  const std::string data_dir = folder.file(".");
+  const TemporaryDirectory directory;
+  const std::string data_dir = directory.file(".");
   REQUIRE(write_identity(data_dir, sample()).ok());
   for (const char* name : {"/node", "/node.spare"}) {
     const std::string path = data_dir + name, whole = content(path);
@@ -80,8 +80,8 @@ TEST_CASE(
 }
 
 TEST_CASE("if either file is truncated or missing, the other one is used") {
-  const TemporaryFolder folder;
-  const std::string data_dir = folder.file(".");
+  const TemporaryDirectory directory;
+  const std::string data_dir = directory.file(".");
   REQUIRE(write_identity(data_dir, sample()).ok());
   for (const char* name : {"/node", "/node.spare"}) {
     const std::string path = data_dir + name, whole = content(path);
@@ -96,8 +96,8 @@ TEST_CASE("if either file is truncated or missing, the other one is used") {
 }
 
 TEST_CASE("an outdated second copy is reported") {
-  const TemporaryFolder folder;
-  const std::string data_dir = folder.file(".");
+  const TemporaryDirectory directory;
+  const std::string data_dir = directory.file(".");
   REQUIRE(write_identity(data_dir, sample()).ok());
   const std::string old = content(data_dir + "/node.spare");
   StoredIdentity next = sample();
@@ -117,8 +117,8 @@ TEST_CASE("an identity that cannot be written is an error") {
 }
 
 TEST_CASE("a provisional identity can be given up and erased") {
-  const TemporaryFolder folder;
-  const std::string data_dir = folder.file(".");
+  const TemporaryDirectory directory;
+  const std::string data_dir = directory.file(".");
   StoredIdentity stored = sample();
   stored.identity.is_provisional = stored.erase_data = true;
   REQUIRE(write_identity(data_dir, stored).ok());
@@ -128,18 +128,18 @@ TEST_CASE("a provisional identity can be given up and erased") {
 }
 
 TEST_CASE("a data directory of another format is refused with instructions") {
-  const TemporaryFolder folder;
+  const TemporaryDirectory directory;
   for (const auto& [format, advice] : {std::pair(1, "export_definitions"), std::pair(2, "export_definitions"),
                                        std::pair(3, "export_definitions"), std::pair(1000, "the newer version")}) {
     const std::string text = fmt::format("format {}\nname one@host\nnode 1\n", format);
-    put(folder.file("node"), fmt::format("{}sum {:08x}\n", text, persist::crc32c(0, text)));
-    CHECK_THROWS_WITH(read_identity(folder.path()), doctest::Contains(advice));
+    put(directory.file("node"), fmt::format("{}sum {:08x}\n", text, persist::crc32c(0, text)));
+    CHECK_THROWS_WITH(read_identity(directory.path()), doctest::Contains(advice));
   }
 }
 
 TEST_CASE("two corrupt files cause an exception") {
-  const TemporaryFolder folder;
-  const std::string data_dir = folder.file(".");
+  const TemporaryDirectory directory;
+  const std::string data_dir = directory.file(".");
   put(data_dir + "/node", "nothing of use");
   put(data_dir + "/node.spare", "");
   CHECK_THROWS_AS(read_identity(data_dir), std::runtime_error);

@@ -16,8 +16,8 @@ constexpr NodeId kConnecting(1);
 constexpr NodeId kAccepting(2);
 
 struct TlsPeersFixture : PeersFixture {
-  PemFolder folder;
-  CertificateAuthority authority{folder, "ca"};
+  PemDirectory directory;
+  CertificateAuthority authority{directory, "ca"};
   std::shared_ptr<const TlsContext> node_context(const std::string& name) {
     return load_tls_context(authority.create_node_files(name));
   }
@@ -83,7 +83,7 @@ TEST_CASE("a node with TLS and one without it do not connect, and both log the r
 
 TEST_CASE("a certificate from an unknown authority is rejected, and both sides log the reason") {
   TlsPeersFixture world;
-  const CertificateAuthority stranger(world.folder, "stranger");
+  const CertificateAuthority stranger(world.directory, "stranger");
   const auto theirs =
       load_tls_context(stranger.create_node_files("one", CertificateAuthority::kYear_s, &world.authority));
   PeerNode one(world, kConnecting, 1, "secret", 0, theirs);

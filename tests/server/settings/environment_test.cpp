@@ -130,7 +130,7 @@ TEST_CASE("a node name without a host gets this host") {
   CHECK(settings_of("NODENAME=rabbit@b").name == "rabbit@b");
 }
 
-TEST_CASE("variables set ports, folders, the first user and the log") {
+TEST_CASE("variables set ports, directories, the first user and the log") {
   const Settings settings = settings_of(
       "NODENAME=r@h\nNODE_PORT=5700\nNODE_IP_ADDRESS=127.0.0.1\nDIST_PORT=25700\nMNESIA_BASE=/data\nLOG_BASE=/log\n"
       "DEFAULT_USER=ann\nDEFAULT_PASS=secret\nDEFAULT_VHOST=v\nLOG=debug,connection=error\n");

@@ -17,7 +17,7 @@ struct FakeHost {
   using Texts = std::map<std::string, std::string>;
   static constexpr const char* kUnreadable = "(unreadable)";  // as the text of a file
 
-  Texts files = {};  // a file's folder needs no entry
+  Texts files = {};  // a file's directory needs no entry
   Texts variables = {};
 
   // Requires: this object outlives the result.
@@ -29,7 +29,7 @@ struct FakeHost {
       if (found->second == kUnreadable) return FileError{FileError::Kind::unreadable, "cannot read " + path};
       return found->second;
     };
-    source.list_folder = [this](const std::string& path) {
+    source.list_directory = [this](const std::string& path) {
       std::vector<std::string> paths;
       for (const auto& [name, text] : files)
         if (name.substr(0, std::max<std::size_t>(name.rfind('/'), 1)) == path) paths.insert(paths.begin(), name);

@@ -9,7 +9,7 @@
 
 #include "server/settings/options.hpp"
 #include "server/settings/setting_row.hpp"
-#include "tests/source_folder.hpp"
+#include "tests/source_directory.hpp"
 
 namespace warren::settings_reference_test {
 

@@ -11,7 +11,7 @@
 
 #include "server/settings/setting_row.hpp"
 #include "tests/server/settings/fake_host.hpp"
-#include "tests/source_folder.hpp"
+#include "tests/source_directory.hpp"
 
 namespace warren::settings_test {
 
@@ -163,7 +163,7 @@ TEST_CASE("the HTTP server has limits, headers and a prefix for its paths") {
   CHECK_FALSE(started({{{"c", "management.path_prefix = rabbit/"}}}, {"--config", "c"}).ok());
 }
 
-TEST_CASE("the log file is in the configured folder, or in the data directory") {
+TEST_CASE("the log file is in the configured directory, or in the data directory") {
   CHECK(with_file("").log.file.empty());
   CHECK(with_file("log.file = a.log", {"--data-dir", "/data"}).log.file == "/data/a.log");
   CHECK(with_file("log.file = a.log\nlog.dir = /log").log.file == "/log/a.log");

@@ -34,8 +34,8 @@ struct WaitingReader {
 }  // namespace
 
 TEST_CASE("in plain text and over TLS, a stream delivers all bytes and then its end") {
-  const PemFolder folder;
-  const CertificateAuthority authority(folder, "ca");
+  const PemDirectory directory;
+  const CertificateAuthority authority(directory, "ca");
   const auto context = load_tls_context(authority.create_node_files("one"));
   for (const TlsContext* const tls : {static_cast<const TlsContext*>(nullptr), context.get()}) {
     CAPTURE(tls);

@@ -22,15 +22,15 @@
 namespace warren::server::testing {
 
 // A temporary directory that is deleted with its contents.
-struct PemFolder {
-  PemFolder() {
+struct PemDirectory {
+  PemDirectory() {
     std::string pattern = "/tmp/warren-certificates-XXXXXX";
     REQUIRE(::mkdtemp(pattern.data()) != nullptr);
     path = pattern;
   }
-  PemFolder(const PemFolder&) = delete;
-  PemFolder& operator=(const PemFolder&) = delete;
-  ~PemFolder() {
+  PemDirectory(const PemDirectory&) = delete;
+  PemDirectory& operator=(const PemDirectory&) = delete;
+  ~PemDirectory() {
     std::error_code ignored;
     std::filesystem::remove_all(path, ignored);
   }
@@ -41,10 +41,10 @@ struct PemFolder {
 // An authority and the certificates that it signs, as files.
 class CertificateAuthority {
  public:
-  CertificateAuthority(const PemFolder& folder, std::string name)
-      : folder_(folder), name_(std::move(name)), key_(new_key()) {
+  CertificateAuthority(const PemDirectory& directory, std::string name)
+      : directory_(directory), name_(std::move(name)), key_(new_key()) {
     certificate_ = certify(key_.get(), name_, kYear_s);
-    write(folder_.file(name_ + ".ca"), certificate_.get());
+    write(directory_.file(name_ + ".ca"), certificate_.get());
   }
 
   // Creates the files of a node, signed by this authority. The node trusts `trusted`, or this authority.
@@ -52,8 +52,8 @@ class CertificateAuthority {
                              const CertificateAuthority* trusted = nullptr) const {
     const Key key = new_key();
     const Certificate certificate = certify(key.get(), node, seconds);
-    const TlsFiles files{(trusted != nullptr ? trusted : this)->file(), folder_.file(node + ".pem"),
-                         folder_.file(node + ".key")};
+    const TlsFiles files{(trusted != nullptr ? trusted : this)->file(), directory_.file(node + ".pem"),
+                         directory_.file(node + ".key")};
     write(files.certificate, certificate.get());
     write(files.key, key.get(), nullptr);
     return files;
@@ -68,7 +68,7 @@ class CertificateAuthority {
     settings.verify_peer = verify;
     return settings;
   }
-  std::string file() const { return folder_.file(name_ + ".ca"); }
+  std::string file() const { return directory_.file(name_ + ".ca"); }
   // Writes a key that needs a passphrase.
   void write_locked_key(const std::string& path) const { write(path, key_.get(), "passphrase"); }
 
@@ -117,7 +117,7 @@ class CertificateAuthority {
     std::fclose(file);
   }
 
-  const PemFolder& folder_;
+  const PemDirectory& directory_;
   const std::string name_;
   const Key key_;
   Certificate certificate_;

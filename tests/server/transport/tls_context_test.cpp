@@ -22,27 +22,27 @@ std::string tls_error(const server::TlsFiles& files) {
 }  // namespace
 
 TEST_CASE("missing TLS files are reported with their setting") {
-  const PemFolder folder;
-  const CertificateAuthority authority(folder, "ca");
+  const PemDirectory directory;
+  const CertificateAuthority authority(directory, "ca");
   server::TlsFiles files = authority.create_node_files("one");
   CHECK(TlsContext::read(files).ok());
   server::TlsFiles lacking = files;
-  lacking.authorities = folder.file("none");
-  CHECK(tls_error(lacking) ==
-        "cannot use the file " + folder.file("none") + " (cluster.ssl_options.cacertfile): No such file or directory");
+  lacking.authorities = directory.file("none");
+  CHECK(tls_error(lacking) == "cannot use the file " + directory.file("none") +
+                                  " (cluster.ssl_options.cacertfile): No such file or directory");
   lacking = files;
-  lacking.certificate = folder.file("none");
+  lacking.certificate = directory.file("none");
   CHECK(tls_error(lacking).find("cluster.ssl_options.certfile): No such file") != std::string::npos);
   lacking = files;
-  lacking.key = folder.file("none");
+  lacking.key = directory.file("none");
   CHECK(tls_error(lacking).find("cluster.ssl_options.keyfile): No such file") != std::string::npos);
 }
 
 TEST_CASE("invalid TLS files are rejected with the reason") {
-  const PemFolder folder;
-  const CertificateAuthority authority(folder, "ca");
+  const PemDirectory directory;
+  const CertificateAuthority authority(directory, "ca");
   const server::TlsFiles files = authority.create_node_files("one");
-  const std::string prose = folder.file("prose");
+  const std::string prose = directory.file("prose");
   std::ofstream(prose) << "no certificate\n";
   server::TlsFiles wrong = files;
   wrong.authorities = prose;
@@ -54,14 +54,14 @@ TEST_CASE("invalid TLS files are rejected with the reason") {
   wrong.key = authority.create_node_files("two").key;
   CHECK(tls_error(wrong).find("(cluster.ssl_options.keyfile): key values mismatch") != std::string::npos);
   // There is no operator to enter a passphrase.
-  wrong.key = folder.file("locked");
+  wrong.key = directory.file("locked");
   authority.write_locked_key(wrong.key);
   CHECK(tls_error(wrong).find("(cluster.ssl_options.keyfile): ") != std::string::npos);
 }
 
 TEST_CASE("errors of a server's files name the setting and the file") {
-  const PemFolder folder;
-  const CertificateAuthority authority(folder, "ca");
+  const PemDirectory directory;
+  const CertificateAuthority authority(directory, "ca");
   const server::TlsSettings settings = authority.create_server_files("one", true);
   const auto error_after = [&](const auto& change) {
     server::TlsSettings changed = settings;
@@ -76,7 +76,7 @@ TEST_CASE("errors of a server's files name the setting and the file") {
   CHECK(error_after([](Settings& to) { to.key_file = to.ca_file; }) ==
         "cannot use the file " + settings.ca_file + " (ssl_options.keyfile): unsupported");
   CHECK(error_after([&](Settings& to) { to.key_file = authority.create_node_files("two").key; }) ==
-        "cannot use the file " + folder.file("two.key") + " (ssl_options.keyfile): key values mismatch");
+        "cannot use the file " + directory.file("two.key") + " (ssl_options.keyfile): key values mismatch");
   CHECK(error_after([](Settings& to) { to.dh_file = "/none"; }) ==
         "cannot use the file /none (ssl_options.dhfile): No such file or directory");
   CHECK(error_after([](Settings& to) { to.certificate_file = ""; }) == "TLS also requires ssl_options.certfile");
@@ -89,11 +89,11 @@ TEST_CASE("errors of a server's files name the setting and the file") {
 }
 
 TEST_CASE("the key of a server may have a password") {
-  const PemFolder folder;
-  const CertificateAuthority authority(folder, "ca");
+  const PemDirectory directory;
+  const CertificateAuthority authority(directory, "ca");
   server::TlsSettings settings = authority.create_server_files("one");
   settings.certificate_file = authority.file();
-  settings.key_file = folder.file("locked");
+  settings.key_file = directory.file("locked");
   authority.write_locked_key(settings.key_file);
   CHECK_FALSE(TlsContext::read(settings, "ssl_options").ok());
   settings.key_password = "guess";

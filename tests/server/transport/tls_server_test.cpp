@@ -34,8 +34,8 @@ void replace(const std::string& path, const std::string& with) {
 }  // namespace
 
 TEST_CASE("new files are used once they stay the same") {
-  const PemFolder folder;
-  const CertificateAuthority authority(folder, "ca");
+  const PemDirectory directory;
+  const CertificateAuthority authority(directory, "ca");
   const server::TlsSettings settings = authority.create_server_files("one");
   const server::TlsFiles renewed = authority.create_node_files("two");
   const RunningServer server(settings);
@@ -55,8 +55,8 @@ TEST_CASE("new files are used once they stay the same") {
 }
 
 TEST_CASE("invalid files leave the previous ones in use until they are repaired") {
-  const PemFolder folder;
-  const CertificateAuthority authority(folder, "ca");
+  const PemDirectory directory;
+  const CertificateAuthority authority(directory, "ca");
   const server::TlsSettings settings = authority.create_server_files("one");
   const server::TlsFiles renewed = authority.create_node_files("two");
   const RunningServer server(settings);
@@ -73,12 +73,12 @@ TEST_CASE("invalid files leave the previous ones in use until they are repaired"
 }
 
 TEST_CASE("the certificates of the server and of its authorities are listed with their expiry times") {
-  const PemFolder folder;
-  const CertificateAuthority authority(folder, "ca");
+  const PemDirectory directory;
+  const CertificateAuthority authority(directory, "ca");
   const RunningServer server(authority.create_server_files("one"));
   const std::vector<CertificateInfo> all = server.tls->certificates();
   REQUIRE(all.size() == 2);
-  CHECK(all[0].file == folder.file("one.pem"));
+  CHECK(all[0].file == directory.file("one.pem"));
   CHECK(all[1].file == authority.file());
   CHECK(all[1].subject == "CN=ca");
   const auto left = all[0].expires_at - std::chrono::system_clock::now();

@@ -107,8 +107,8 @@ bool failed_with(const TlsEnd& end, std::string_view text) {
 }  // namespace
 
 TEST_CASE("two nodes with certificates of one authority exchange data in both directions, in pieces of any size") {
-  const PemFolder folder;
-  const CertificateAuthority authority(folder, "ca");
+  const PemDirectory directory;
+  const CertificateAuthority authority(directory, "ca");
   const auto first = load_tls_context(authority.create_node_files("one"));
   const auto second = load_tls_context(authority.create_node_files("two"));
   Rng rng(7);
@@ -135,8 +135,8 @@ TEST_CASE("two nodes with certificates of one authority exchange data in both di
 }
 
 TEST_CASE("data is encrypted, and changed data is rejected") {
-  const PemFolder folder;
-  const CertificateAuthority authority(folder, "ca");
+  const PemDirectory directory;
+  const CertificateAuthority authority(directory, "ca");
   const auto context = load_tls_context(authority.create_node_files("one"));
   TlsPair pair(*context, *context);
   pair.exchange();
@@ -152,9 +152,9 @@ TEST_CASE("data is encrypted, and changed data is rejected") {
 }
 
 TEST_CASE("a certificate of another authority is rejected by either side, and the peer gets the reason") {
-  const PemFolder folder;
-  const CertificateAuthority authority(folder, "ca");
-  const CertificateAuthority stranger(folder, "stranger");
+  const PemDirectory directory;
+  const CertificateAuthority authority(directory, "ca");
+  const CertificateAuthority stranger(directory, "stranger");
   const auto ours = load_tls_context(authority.create_node_files("one"));
   // It trusts our authority, so only its own certificate is invalid.
   const auto theirs = load_tls_context(stranger.create_node_files("two", CertificateAuthority::kYear_s, &authority));
@@ -171,8 +171,8 @@ TEST_CASE("a certificate of another authority is rejected by either side, and th
 }
 
 TEST_CASE("an expired certificate is rejected") {
-  const PemFolder folder;
-  const CertificateAuthority authority(folder, "ca");
+  const PemDirectory directory;
+  const CertificateAuthority authority(directory, "ca");
   const auto ours = load_tls_context(authority.create_node_files("one"));
   const auto old = load_tls_context(authority.create_node_files("two", -60));
   TlsPair pair(*old, *ours);
@@ -182,8 +182,8 @@ TEST_CASE("an expired certificate is rejected") {
 }
 
 TEST_CASE("a peer without a certificate or with an older TLS version is rejected") {
-  const PemFolder folder;
-  const CertificateAuthority authority(folder, "ca");
+  const PemDirectory directory;
+  const CertificateAuthority authority(directory, "ca");
   const auto ours = load_tls_context(authority.create_node_files("one"));
   const std::shared_ptr<SSL_CTX> raw(SSL_CTX_new(TLS_method()), SSL_CTX_free);
   TlsPair uncertified(TlsContext(raw), *ours);
@@ -199,8 +199,8 @@ TEST_CASE("a peer without a certificate or with an older TLS version is rejected
 }
 
 TEST_CASE("TLS 1.2 is accepted") {
-  const PemFolder folder;
-  const CertificateAuthority authority(folder, "ca");
+  const PemDirectory directory;
+  const CertificateAuthority authority(directory, "ca");
   const auto older = load_tls_context(authority.create_node_files("one"));
   SSL_CTX_set_max_proto_version(older->get(), TLS1_2_VERSION);
   const auto ours = load_tls_context(authority.create_node_files("two"));
@@ -214,8 +214,8 @@ TEST_CASE("TLS 1.2 is accepted") {
 }
 
 TEST_CASE("a peer without TLS is recognised by its first byte") {
-  const PemFolder folder;
-  const CertificateAuthority authority(folder, "ca");
+  const PemDirectory directory;
+  const CertificateAuthority authority(directory, "ca");
   const auto context = load_tls_context(authority.create_node_files("one"));
   for (const TlsSide side : {TlsSide::connecting, TlsSide::accepting}) {
     TlsEnd end(*context, side);
@@ -234,8 +234,8 @@ TEST_CASE("a peer without TLS is recognised by its first byte") {
 }
 
 TEST_CASE("garbage that begins like TLS is rejected and never read") {
-  const PemFolder folder;
-  const CertificateAuthority authority(folder, "ca");
+  const PemDirectory directory;
+  const CertificateAuthority authority(directory, "ca");
   const auto context = load_tls_context(authority.create_node_files("one"));
   Rng rng(11);
   for (int i = 0; i < 300; ++i) {
@@ -250,8 +250,8 @@ TEST_CASE("garbage that begins like TLS is rejected and never read") {
 }
 
 TEST_CASE("a peer that causes TLS output and does not read it is not read either") {
-  const PemFolder folder;
-  const CertificateAuthority authority(folder, "ca");
+  const PemDirectory directory;
+  const CertificateAuthority authority(directory, "ca");
   const auto ours = load_tls_context(authority.create_node_files("one"));
   const auto theirs = load_tls_context(authority.create_node_files("two"));
   // A peer that requests new keys in a loop.

@@ -5,14 +5,14 @@
 
 #include "broker/queue/storage/chunk_index.hpp"
 #include "broker/queue/storage/wal_records.hpp"
-#include "persist/cut_folder.hpp"
+#include "persist/cut_directory.hpp"
 #include "persist/wal/format.hpp"
 #include "persist/wal/writer.hpp"
 #include "shard/backup/queue_export.hpp"
 #include "shard/backup/record_stream.hpp"
 #include "shard/storage/run_store_job.hpp"
 #include "shard/storage/store_codec.hpp"
-#include "tests/persist/memory_folder.hpp"
+#include "tests/persist/memory_directory.hpp"
 #include "tests/persist/memory_store.hpp"
 
 namespace warren::cut_test {
@@ -52,7 +52,7 @@ struct RunningNode {
 
   Result<CutQueues, persist::IoError> cut() {
     const persist::SegmentFile& file = wal.live_files().front();
-    persist::CutFolder wals(folder, {{file.name, persist::offset_in_segment(file.first_lsn, window.cut_lsn)}});
+    persist::CutDirectory wals(directory, {{file.name, persist::offset_in_segment(file.first_lsn, window.cut_lsn)}});
     return read_cut(wals, store, {&window, 1}, {&wanted, 1});
   }
 
@@ -84,9 +84,9 @@ struct RunningNode {
     return bodies;
   }
 
-  persist::MemoryFolder folder;
+  persist::MemoryDirectory directory;
   persist::MemoryStore store;
-  persist::WalWriter wal = std::move(*persist::WalWriter::open(folder, {.segment_bytes = 64 << 10}, {}));
+  persist::WalWriter wal = std::move(*persist::WalWriter::open(directory, {.segment_bytes = 64 << 10}, {}));
   broker::WalRecordWriter records;
   WalWindow window;
   WantedQueue wanted{.ref = {kQueue, Epoch(1)}, .levels = 1};
@@ -118,7 +118,7 @@ TEST_CASE_FIXTURE(RunningNode, "a backup does not skip damage") {
   records.enqueue(kQueue, 4, persistent("precious"), kNever);
   window.mark_lsn = window.cut_lsn = end_step();
   SUBCASE("in the last batch of the WAL") {
-    std::string& bytes = folder.bytes(wal.live_files().front().name);
+    std::string& bytes = directory.bytes(wal.live_files().front().name);
     bytes[bytes.find("precious")] = 'x';
     CHECK(cut().error().message == "the WAL of shard 0 is damaged");
   }

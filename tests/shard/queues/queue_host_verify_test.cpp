@@ -47,7 +47,7 @@ struct VerifyFixture : testing::MirroredHostFixture {
     for (const broker::ChunkRequest& load : std::exchange(loads, {})) {
       CHECK(load.is<broker::ForDigest>());
       const auto write = std::ranges::find_if(job.writes, [&](const broker::ChunkWrite& one) {
-        return one.key == broker::ChunkKey{load.queue.id, load.level, load.first};
+        return one.key == broker::ChunkKey{load.queue.id, load.priority, load.first};
       });
       REQUIRE(write != job.writes.end());
       CHECK(host.on_chunk_loaded({load, write->messages, {}}, now, effects) == 0);

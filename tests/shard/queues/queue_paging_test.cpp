@@ -46,7 +46,7 @@ TEST_CASE("the largest queue is paged out, and its messages leave memory when th
   CHECK(f.paging.ready_bytes() == before);
   for (const broker::ChunkWrite& write : job.writes) {
     CHECK(write.messages.front().message->routing_key() == "large");
-    f.large.queue.messages().on_chunk_written(write.key.level, write.key.first);
+    f.large.queue.messages().on_chunk_written(write.key.priority, write.key.first);
   }
   f.paging.lists().update(f.large_messages);
   CHECK(f.paging.ready_bytes() <= before - 20'000);

@@ -14,7 +14,7 @@
 #include "shard/storage/run_store_job.hpp"
 #include "shard/storage/store_codec.hpp"
 #include "tests/broker/queue/queue_fixture.hpp"
-#include "tests/persist/memory_folder.hpp"
+#include "tests/persist/memory_directory.hpp"
 #include "tests/persist/memory_store.hpp"
 #include "tests/shard/queues/host_fixture.hpp"
 
@@ -111,19 +111,19 @@ struct SharedBodiesFixture : QueueHostFixture {
     std::vector<std::string> read;
     for (const broker::ChunkMeta& note : stored_chunks()) {
       if (note.key.queue != queue.id) continue;
-      const ChunkReply chunk = read_chunk({queue, note.key.level, note.key.first}, store);
+      const ChunkReply chunk = read_chunk({queue, note.key.priority, note.key.first}, store);
       CHECK_FALSE(chunk.error);
       for (const broker::StoredMessage& one : chunk.messages) read.emplace_back(one.message->body());
     }
     return read;
   }
   RecoveredNode recover_with(ShardIndex shards) {
-    auto recovered = recover(folder, store, shards, storage, now);
+    auto recovered = recover(directory, store, shards, storage, now);
     REQUIRE(recovered.ok());
     return *std::move(recovered);
   }
 
-  persist::MemoryFolder folder;
+  persist::MemoryDirectory directory;
   persist::MemoryStore store;
 };
 

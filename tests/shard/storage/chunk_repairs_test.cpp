@@ -60,7 +60,7 @@ struct DamagedReplica : Replica {
   // Returns whether the reader waits.
   bool read(bool for_scrub = false, persist::IoErrorKind kind = persist::IoErrorKind::corrupt) {
     const broker::ChunkPurpose purpose = for_scrub ? broker::ChunkPurpose(broker::ForScrub{}) : broker::ForQueue{};
-    ChunkReply reply{{.queue = queue, .level = 0, .first = job.writes.front().key.first, .purpose = purpose},
+    ChunkReply reply{{.queue = queue, .priority = 0, .first = job.writes.front().key.first, .purpose = purpose},
                      {},
                      persist::IoError{kind, "corrupt"}};
     const bool waits = repairs.on_damaged(reply);
@@ -218,7 +218,7 @@ TEST_CASE("repairs that must take turns stay open until the last chunk is writte
   damaged.host.paging().page_out(1 << 20, damaged.now, damaged.job);
   damaged.host.on_job_committed(damaged.job);
   for (const broker::ChunkWrite& write : damaged.job.writes) {
-    ChunkReply reply{{.queue = damaged.queue, .level = 0, .first = write.key.first, .purpose = broker::ForScrub{}},
+    ChunkReply reply{{.queue = damaged.queue, .priority = 0, .first = write.key.first, .purpose = broker::ForScrub{}},
                      {},
                      persist::IoError{persist::IoErrorKind::corrupt, "corrupt"}};
     damaged.repairs.on_damaged(reply);

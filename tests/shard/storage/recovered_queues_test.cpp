@@ -48,7 +48,7 @@ ExpectedMessages expected_messages(const QueueModel& model) {
 
 bool chunks_overlap(const QueueDisk::Store& store) {
   return std::ranges::adjacent_find(store.chunk_meta, [](const auto& one, const auto& next) {
-           return one.first.level == next.first.level && one.second.last >= next.first.first;
+           return one.first.priority == next.first.priority && one.second.last >= next.first.first;
          }) != store.chunk_meta.end();
 }
 
@@ -108,7 +108,7 @@ struct RestartedQueue {
         const ChunkRequest load = loads.back();
         loads.pop_back();
         const std::uint32_t lost = queue.on_chunk_loaded(
-            load.level, load.first, store.chunks[{kQueue.id, load.level, load.first}], now, effects);
+            load.priority, load.first, store.chunks[{kQueue.id, load.priority, load.first}], now, effects);
         REQUIRE(lost == 0);
       }
       REQUIRE(events.size() == 1);
@@ -272,7 +272,7 @@ TEST_CASE("a mirror that was dropped and created again has all its messages, whi
     QueueContents contents = load_contents(recover(store, {journal}, 1), 1, Now{1000, 50});
     std::vector<PositionRange> all;
     append_live_positions(
-        contents.storage->chunks(), [](Level, Position) { return true; }, all);
+        contents.storage->chunks(), [](Priority, Position) { return true; }, all);
     for (const QueuedMessage& queued : contents.messages) all.push_back({queued.position, queued.position});
     CHECK(PositionSet::from_ranges(all).ranges() == std::vector<PositionRange>{{4, 7}});
     return contents.messages.size();

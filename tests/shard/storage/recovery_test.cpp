@@ -63,7 +63,7 @@ bool chunks_overlap(persist::Store& store) {
   const auto read = [&](std::string_view key, std::string_view value) {
     const broker::ChunkMeta note = *decode_chunk_meta(key, value);
     overlap |=
-        note.key.queue == before.key.queue && note.key.level == before.key.level && note.key.first <= before.last;
+        note.key.queue == before.key.queue && note.key.priority == before.key.priority && note.key.first <= before.last;
     before = note;
     return true;
   };
@@ -74,9 +74,9 @@ bool chunks_overlap(persist::Store& store) {
 }  // namespace
 
 TEST_CASE("an empty disk gives an empty node") {
-  persist::MemoryFolder folder;
+  persist::MemoryDirectory directory;
   persist::MemoryStore store;
-  const Result<RecoveredNode, persist::IoError> recovered = recover(folder, store, 3, small_storage(), kNow);
+  const Result<RecoveredNode, persist::IoError> recovered = recover(directory, store, 3, small_storage(), kNow);
   REQUIRE(recovered.ok());
   CHECK(recovered->shards.size() == 3);
   CHECK(recovered->catalog_image->empty());
@@ -107,10 +107,10 @@ TEST_CASE("a WAL whose files are all gone continues at its checkpoint") {
   DiskNode node(2);
   fill_queues(node);
   node.restart(1);
-  const std::vector<std::string> names = *node.folder.list();
+  const std::vector<std::string> names = *node.directory.list();
   for (const std::string& name : names)
     if (const auto file = persist::parse_segment_file_name(name); file && file->shard == 1)
-      REQUIRE(node.folder.remove(name));
+      REQUIRE(node.directory.remove(name));
   node.restart(2);
   node.publish(node.connect(1), "two", "160");
   node.restart(2);
@@ -128,8 +128,8 @@ TEST_CASE("recovery erases chunks without live messages in the job that writes o
   for (int i = 1; i < 40; ++i) node.publish(client, "q", std::to_string(i) + std::string(500, '.'));
   CHECK(size(node.store, StoreTable::chunks) != 0);
   for (int i = 1; i < 39; ++i) node.send(client, "basic.get queue='q' no-ack=1");
-  node.folder.lose_power();
-  CHECK(recover(node.folder, node.store, 1, storage, kNow).ok());
+  node.directory.lose_power();
+  CHECK(recover(node.directory, node.store, 1, storage, kNow).ok());
   CHECK_FALSE(chunks_overlap(node.store));
   node.restart(1);
   CHECK(take_bodies(node, "q") == "0* 39");
@@ -153,9 +153,9 @@ TEST_CASE("a queue whose declaration was synced and not applied keeps its messag
 TEST_CASE("messages of a queue that only other members know go to the store, where every shard finds them") {
   DiskNode node(2);
   fill_queues(node);
-  persist::MemoryFolder folder = node.folder.copy();
-  folder.lose_power();
-  std::erase_if(folder.files, [](const auto& file) { return file.first.starts_with("0."); });
+  persist::MemoryDirectory directory = node.directory.copy();
+  directory.lose_power();
+  std::erase_if(directory.files, [](const auto& file) { return file.first.starts_with("0."); });
   persist::MemoryStore store;
   const raft::Configuration group({{NodeId(1), kDiscMember, true, 1}, {NodeId(2), kDiscMember, true, 2}});
   const broker::DefinitionWrite applied = applied_write({{1, 1}, group, {}, {}});
@@ -163,7 +163,7 @@ TEST_CASE("messages of a queue that only other members know go to the store, whe
   batch.puts.push_back({StoreTable::catalog, applied.key, {}});
   batch.puts.back().value.buffer().append(applied.value);
   REQUIRE(store.commit(batch));
-  const Result<RecoveredNode, persist::IoError> recovered = recover(folder, store, 3, small_storage(), kNow);
+  const Result<RecoveredNode, persist::IoError> recovered = recover(directory, store, 3, small_storage(), kNow);
   REQUIRE(recovered.ok());
   for (const RecoveredShard& shard : recovered->shards) {
     REQUIRE(shard.queues.size() == 1);
@@ -178,12 +178,12 @@ TEST_CASE("a recovery that was interrupted can be repeated") {
   for (std::uint64_t fail = 1; operations == 0 || fail <= operations; ++fail) {
     DiskNode node(2);
     fill_queues(node);
-    node.folder.lose_power();
-    node.folder.operations = 0;
-    node.folder.fail_from = fail;
-    const Result<RecoveredNode, persist::IoError> first = recover(node.folder, node.store, 1, small_storage(), kNow);
-    if (first.ok()) operations = node.folder.operations;
-    node.folder.fail_from = 0;
+    node.directory.lose_power();
+    node.directory.operations = 0;
+    node.directory.fail_from = fail;
+    const Result<RecoveredNode, persist::IoError> first = recover(node.directory, node.store, 1, small_storage(), kNow);
+    if (first.ok()) operations = node.directory.operations;
+    node.directory.fail_from = 0;
     node.restart(1);
     CHECK(take_bodies(node, "one") == kOne);
     CHECK(take_bodies(node, "two") == kTwo);
@@ -196,10 +196,10 @@ TEST_CASE("a recovery that was interrupted can be repeated") {
 TEST_CASE("recovery fails with a full store only if it must write to it") {
   DiskNode node(2);
   fill_queues(node);
-  node.folder.lose_power();
+  node.directory.lose_power();
   node.store.fail_commits(persist::IoError{persist::IoErrorKind::no_space, "no space"});
-  CHECK(recover(node.folder, node.store, 2, small_storage(), kNow).ok());
-  CHECK_FALSE(recover(node.folder, node.store, 1, small_storage(), kNow).ok());
+  CHECK(recover(node.directory, node.store, 2, small_storage(), kNow).ok());
+  CHECK_FALSE(recover(node.directory, node.store, 1, small_storage(), kNow).ok());
   node.store.fail_commits(std::nullopt);
   node.restart(1);
   CHECK(take_bodies(node, "one") == kOne);
@@ -257,15 +257,16 @@ TEST_CASE("recovery refuses an intact record that it cannot decode") {
     expected = "Raft log entry 900";
   }
   SUBCASE("in the WAL") {
-    auto tail = recover(node.folder, node.store, 2, small_storage(), kNow)->shards[0].tail;
-    auto wal = persist::WalWriter::open(node.folder, {}, std::move(tail));
+    auto tail = recover(node.directory, node.store, 2, small_storage(), kNow)->shards[0].tail;
+    auto wal = persist::WalWriter::open(node.directory, {}, std::move(tail));
     ByteBuffer batch;
     batch.extend(persist::kBatchHeaderBytes);
     batch.append("\xff");
     (void)wal->append(std::move(batch));
     expected = "a record in the WAL of shard 0";
   }
-  const Result<RecoveredNode, persist::IoError> recovered = recover(node.folder, node.store, 2, small_storage(), kNow);
+  const Result<RecoveredNode, persist::IoError> recovered =
+      recover(node.directory, node.store, 2, small_storage(), kNow);
   REQUIRE_FALSE(recovered.ok());
   CHECK(recovered.error().kind == persist::IoErrorKind::foreign);
   CHECK(recovered.error().message.find(expected) != std::string::npos);
@@ -275,8 +276,8 @@ TEST_CASE("recovery drops a topic permission that version 0.5.0 has logged but c
   DiskNode node(2);
   fill_queues(node);
   {
-    auto tail = recover(node.folder, node.store, 2, small_storage(), kNow)->shards[0].tail;
-    auto wal = persist::WalWriter::open(node.folder, {}, std::move(tail));
+    auto tail = recover(node.directory, node.store, 2, small_storage(), kNow)->shards[0].tail;
+    auto wal = persist::WalWriter::open(node.directory, {}, std::move(tail));
     const broker::TopicPermissionDefinition permission{VhostId(1), "guest", std::string(250, 'x'), "", ""};
     broker::WalRecordWriter records;
     records.begin(wal->new_buffer());
@@ -284,7 +285,8 @@ TEST_CASE("recovery drops a topic permission that version 0.5.0 has logged but c
                        broker::encode(permission), false);
     (void)wal->append(records.take());
   }
-  const Result<RecoveredNode, persist::IoError> recovered = recover(node.folder, node.store, 2, small_storage(), kNow);
+  const Result<RecoveredNode, persist::IoError> recovered =
+      recover(node.directory, node.store, 2, small_storage(), kNow);
   REQUIRE(recovered.ok());
   CHECK(std::ranges::any_of(recovered->log, [](const std::string& line) {
     return line.find("dropped a topic permission") != std::string::npos;
@@ -298,9 +300,9 @@ TEST_CASE("a WAL that has lost its end does not undo what the store has") {
   node.hold_syncs(true);
   node.send(client, "exchange.declare exchange='x' type='fanout'");
   node.advance(100);
-  persist::MemoryFolder folder = node.folder.copy();
-  folder.lose_power();
-  const Result<RecoveredNode, persist::IoError> recovered = recover(folder, node.store, 1, small_storage(), kNow);
+  persist::MemoryDirectory directory = node.directory.copy();
+  directory.lose_power();
+  const Result<RecoveredNode, persist::IoError> recovered = recover(directory, node.store, 1, small_storage(), kNow);
   REQUIRE(recovered.ok());
   broker::Catalog catalog;
   recovered->catalog_image->restore(catalog);
@@ -316,8 +318,8 @@ TEST_CASE("a WAL that lacks writes of which the store knows is reported as damag
   node.publish(client, "q", "second");
   node.advance(1000);
   const auto has_messages = [](const auto& file) { return file.second->synced.find("second") != std::string::npos; };
-  const auto file = std::ranges::find_if(node.folder.files, has_messages);
-  REQUIRE(file != node.folder.files.end());
+  const auto file = std::ranges::find_if(node.directory.files, has_messages);
+  REQUIRE(file != node.directory.files.end());
   std::string& bytes = file->second->synced;
   std::string left = "first new";
   SUBCASE("its last write is damaged") { bytes[bytes.find("second")] = 'S'; }
@@ -327,7 +329,7 @@ TEST_CASE("a WAL that lacks writes of which the store knows is reported as damag
     left = "new";
   }
   SUBCASE("it is missing") {
-    node.folder.files.erase(file);
+    node.directory.files.erase(file);
     left = "new";
   }
   node.restart(1);
@@ -345,9 +347,9 @@ TEST_CASE("a write that a crash has cut off is no damage") {
   node.hold_syncs(true);
   node.publish(client, "q", "second");
   node.advance(1000);
-  persist::MemoryFolder folder = node.folder.copy();
-  folder.lose_power();
-  const Result<RecoveredNode, persist::IoError> recovered = recover(folder, node.store, 1, small_storage(), kNow);
+  persist::MemoryDirectory directory = node.directory.copy();
+  directory.lose_power();
+  const Result<RecoveredNode, persist::IoError> recovered = recover(directory, node.store, 1, small_storage(), kNow);
   REQUIRE(recovered.ok());
   CHECK(recovered->log.empty());
   CHECK(recovered->shards[0].queues.at(0).messages.size() == 1);
@@ -360,7 +362,7 @@ TEST_CASE("recovery knows whether all shards have stopped in order") {
     node.advance(1000);
     for (ShardIndex index = 0; index < stopped; ++index) node.step(index, Shutdown{});
     const Result<RecoveredNode, persist::IoError> recovered =
-        recover(node.folder, node.store, 2, small_storage(), kNow);
+        recover(node.directory, node.store, 2, small_storage(), kNow);
     REQUIRE(recovered.ok());
     CHECK(recovered->shards[0].wal.has_stopped_in_order == (stopped == 2));
   }

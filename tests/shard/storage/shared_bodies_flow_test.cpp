@@ -97,7 +97,7 @@ TEST_CASE("a corrupt or missing body costs its messages, not the chunk") {
   batch.erases.push_back({StoreTable::bodies, body_key(bodies[3])});
   REQUIRE(world.store.commit(batch).ok());
   const broker::ChunkKey key = world.stored_chunks()[0].key;
-  ChunkReply read = read_chunk({one, key.level, key.first}, world.store);
+  ChunkReply read = read_chunk({one, key.priority, key.first}, world.store);
   REQUIRE(read.error);
   CHECK(read.error->kind == persist::IoErrorKind::corrupt);
   REQUIRE(read.messages.size() == 2);
@@ -209,7 +209,7 @@ TEST_CASE("messages that are moved from a WAL to the store share their bodies, t
   const QueueRef one = world.host_queue("one");
   const QueueRef two = world.host_queue("two");
   // The WAL of a shard that does not exist any more.
-  auto writer = persist::WalWriter::open(world.folder, {.shard = 5, .segment_bytes = 1 << 20}, {});
+  auto writer = persist::WalWriter::open(world.directory, {.shard = 5, .segment_bytes = 1 << 20}, {});
   REQUIRE(writer.ok());
   world.wal.begin(writer->new_buffer());
   std::vector<std::string> bodies;

@@ -51,8 +51,8 @@ TEST_CASE("keys and values have the documented format") {
 TEST_CASE("chunk keys sort by queue, level and position") {
   std::vector<broker::ChunkKey> keys;
   for (const std::uint64_t queue : {1u, 2u, 256u})
-    for (const broker::Level level : {0, 1, 200, 255})
-      for (const Position first : {1u, 255u, 256u, 70'000u}) keys.push_back({QueueId(queue), level, first});
+    for (const broker::Priority priority : {0, 1, 200, 255})
+      for (const Position first : {1u, 255u, 256u, 70'000u}) keys.push_back({QueueId(queue), priority, first});
   std::vector<std::string> bytes;
   for (const broker::ChunkKey& key : keys) bytes.push_back(chunk_key(key));
   CHECK(std::ranges::is_sorted(keys));
@@ -75,7 +75,7 @@ TEST_CASE("encoded values are decoded to the same") {
     CHECK((queue_again->queue == queue.queue && queue_again->next_position == queue.next_position &&
            queue_again->delivered == queue.delivered));
 
-    ChunkMeta note{{QueueId(rng.next()), static_cast<broker::Level>(rng.below(256)), 1 + rng.below(1u << 30)}};
+    ChunkMeta note{{QueueId(rng.next()), static_cast<broker::Priority>(rng.below(256)), 1 + rng.below(1u << 30)}};
     note.last = note.key.first + rng.below(5000);
     note.messages = 1 + static_cast<std::uint32_t>(rng.below(note.last - note.key.first + 1));
     note.body_bytes = rng.next();

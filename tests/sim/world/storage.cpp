@@ -11,7 +11,7 @@
 namespace warren::sim {
 namespace {
 
-constexpr std::string_view kFolder = "journal";
+constexpr std::string_view kDirectory = "journal";
 constexpr Micros kRetry = 50 * kMilli;
 
 cluster::DiskMeter::Writer writer_of(EventKind kind, std::uint32_t shard) {
@@ -110,7 +110,9 @@ void Storage::on_event(EventKind kind, std::uint32_t number, Inputs& inputs) {
     case EventKind::wal_retry: retry(number); break;
     case EventKind::job: end_job(number, inputs); break;
     case EventKind::load: end_load(number, inputs); break;
-    default: shard.writer->add_preallocated(std::exchange(shard.preallocation, std::nullopt)->create(*folder_)); break;
+    default:
+      shard.writer->add_preallocated(std::exchange(shard.preallocation, std::nullopt)->create(*directory_));
+      break;
   }
   update_writer(number, inputs);
 }
@@ -181,17 +183,18 @@ void Storage::crash(CrashKind kind) {
 std::string Storage::dry_run_recovery(const Now& now) const {
   Disk copy(disk_);
   copy.set({});
-  const auto folder = copy.folder(kFolder);
+  const auto directory = copy.directory(kDirectory);
   const auto store = copy.store();
-  auto recovered = shard::recover(*folder, *store, static_cast<ShardIndex>(shards_.size()), plan_.node, now, identity_);
+  auto recovered =
+      shard::recover(*directory, *store, static_cast<ShardIndex>(shards_.size()), plan_.node, now, identity_);
   return recovered ? describe(*recovered) : "nothing: " + recovered.error().message;
 }
 
 bool Storage::may_lack_definitions(const Now& now) const {
   Disk copy(disk_);
   copy.set({});
-  const auto recovered = shard::recover(*copy.folder(kFolder), *copy.store(), static_cast<ShardIndex>(shards_.size()),
-                                        plan_.node, now, identity_);
+  const auto recovered = shard::recover(*copy.directory(kDirectory), *copy.store(),
+                                        static_cast<ShardIndex>(shards_.size()), plan_.node, now, identity_);
   return !recovered || !recovered->raft_state.contains(raft::record_key(RaftStateTag::hard_state));
 }
 
@@ -219,10 +222,10 @@ std::optional<shard::RecoveredNode> Storage::start(const Now& now, const shard::
 }
 
 std::optional<shard::RecoveredNode> Storage::read(const Now& now) {
-  folder_ = disk_.folder(kFolder);
+  directory_ = disk_.directory(kDirectory);
   store_ = disk_.store();
   auto recovered =
-      shard::recover(*folder_, *store_, static_cast<ShardIndex>(shards_.size()), plan_.node, now, identity_);
+      shard::recover(*directory_, *store_, static_cast<ShardIndex>(shards_.size()), plan_.node, now, identity_);
   if (!recovered) {
     sim_.log("recovery fails: {}", recovered.error().message);
     return std::nullopt;
@@ -245,7 +248,7 @@ bool Storage::open(shard::RecoveredNode& recovered) {
     settings.segment_bytes = plan_.segment_bytes;
     settings.recycled_segments_max = 1;
     settings.salt_seed = rng_.next();
-    auto writer = persist::WalWriter::open(*folder_, settings, recovered.shards[number].tail);
+    auto writer = persist::WalWriter::open(*directory_, settings, recovered.shards[number].tail);
     if (!writer) {
       sim_.log("cannot open the WAL of shard {}: {}", number, writer.error().message);
       return false;
@@ -270,7 +273,7 @@ std::string describe(const shard::RecoveredNode& recovered) {
       text += fmt::format("shard {} queue {} next {}:", shard, queue.meta.queue.value, queue.meta.next_position);
       for (const Position mark : queue.meta.delivered) text += fmt::format(" delivered {}", mark);
       for (const broker::ChunkMeta& chunk : queue.chunks) {
-        text += fmt::format(" chunk {} {}..{}", chunk.key.level, chunk.key.first, chunk.last);
+        text += fmt::format(" chunk {} {}..{}", chunk.key.priority, chunk.key.first, chunk.last);
         for (const std::uint64_t word : chunk.removed) text += fmt::format(" {:x}", word);
       }
       for (const broker::StoredMessage& one : queue.messages)

@@ -57,7 +57,7 @@ class Storage {
   // Pauses store commits for a backup, as the server's StoreHold does. A crash ends the pause.
   void pause_store(bool is_paused) { is_store_paused_ = is_paused; }
   // The next three are for backups. Requires: the node is running.
-  persist::Folder& wal_folder() { return *folder_; }
+  persist::Directory& wal_directory() { return *directory_; }
   persist::Store& store() { return *store_; }
   const persist::WalWriter& wal(std::uint32_t shard) const { return *shards_[shard].writer; }
 
@@ -110,7 +110,7 @@ class Storage {
   StoragePlan plan_;
   shard::RecoveryIdentity identity_;  // at the last start
   Disk disk_;
-  std::unique_ptr<persist::Folder> folder_;
+  std::unique_ptr<persist::Directory> directory_;
   std::unique_ptr<persist::Store> store_;
   std::vector<ShardStorage> shards_;
   cluster::DiskMeter meter_;

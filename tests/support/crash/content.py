@@ -28,10 +28,10 @@ def await_confirms(client, unconfirmed):
             unconfirmed -= {tag for tag in unconfirmed if tag <= event.tag} if event.multiple else {event.tag}
 
 
-def await_definitions(channel, folder):
+def await_definitions(channel, directory):
     """Waits until the store has all definitions. Before, one damaged record of the WAL can lose them."""
     channel.call("queue.declare", queue="last", durable=True)
-    files = [pathlib.Path(folder) / "store" / f"index-{copy}.mdb" for copy in (0, 1)]
+    files = [pathlib.Path(directory) / "store" / f"index-{copy}.mdb" for copy in (0, 1)]
     wait_for(lambda: all(file.exists() and b"last" in file.read_bytes() for file in files))
 
 

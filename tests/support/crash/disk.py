@@ -30,8 +30,8 @@ ROUNDS, PER_ROUND = 25, 2000  # far more than the disk holds at once
 @contextlib.contextmanager
 def mounted(kind, mb):
     """Mounts a small ext4 or tmpfs for the duration of a `with`, or skips the test."""
-    folder = pathlib.Path(tempfile.mkdtemp(prefix=f"warren-{kind}-"))
-    point, image = folder / "disk", folder / "image"
+    directory = pathlib.Path(tempfile.mkdtemp(prefix=f"warren-{kind}-"))
+    point, image = directory / "disk", directory / "image"
     point.mkdir()
     try:
         if kind == "ext4":
@@ -47,7 +47,7 @@ def mounted(kind, mb):
         finally:
             subprocess.run(["umount", point], check=True)
     finally:
-        subprocess.run(["rm", "-rf", "--one-file-system", folder], check=False)
+        subprocess.run(["rm", "-rf", "--one-file-system", directory], check=False)
 
 
 def fill(path, size=1 << 62):

@@ -8,14 +8,14 @@ BLOCK = 4096
 
 
 class Image:
-    """The files of a folder. Blocks of zeros are kept as holes, so that preallocated files cost nothing."""
+    """The files of a directory. Blocks of zeros are kept as holes, so that preallocated files cost nothing."""
 
-    def __init__(self, folder):
+    def __init__(self, directory):
         self.files = {}
-        for path in sorted(pathlib.Path(folder).rglob("*")):
+        for path in sorted(pathlib.Path(directory).rglob("*")):
             if path.is_file():
                 data = path.read_bytes()
-                self.files[str(path.relative_to(folder))] = (len(data), list(extents(data)))
+                self.files[str(path.relative_to(directory))] = (len(data), list(extents(data)))
 
     def written(self, name):
         """Returns the offset behind the last byte that is not zero."""
@@ -37,11 +37,11 @@ class Image:
                 yield offset + at
                 at = piece.find(text, at + 1)
 
-    def write_to(self, folder, damage=None):
-        """Replaces the contents of `folder` with these files, one of them damaged."""
-        shutil.rmtree(folder, ignore_errors=True)
+    def write_to(self, directory, damage=None):
+        """Replaces the contents of `directory` with these files, one of them damaged."""
+        shutil.rmtree(directory, ignore_errors=True)
         for name, (size, pieces) in self.files.items():
-            path = pathlib.Path(folder) / name
+            path = pathlib.Path(directory) / name
             path.parent.mkdir(parents=True, exist_ok=True)
             with open(path, "wb", buffering=0) as file:
                 for offset, piece in pieces:

@@ -66,7 +66,7 @@ def run_pilot(cluster, old):
     prepare(old)
     members = operated(cluster, ("a", "b", "c"), "default_queue_type = quorum\n", host="localhost")
     new = members[0]
-    (password := cluster.folder / "password").write_text("boss\n")
+    (password := cluster.directory / "password").write_text("boss\n")
     url = f"http://boss@127.0.0.1:{old.http_port}"
     options = "--password-file", str(password), "--vhost", "pilot"
     neighbour, stranger = RetryingApplication(old, "pilot"), RetryingApplication(old, "rest")

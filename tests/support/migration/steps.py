@@ -20,8 +20,8 @@ from tests.support.waiting import wait_for
 NEW = ("new1", "new2", "new3")
 SEEDS = "".join(f"cluster_formation.classic_config.nodes.{i} = rabbit@old{i}\n" for i in (1, 2, 3))
 COPY = """#!/bin/bash
-# scp root@old1:FILE... FOLDER
-for file in "${{@:1:$#-1}}"; do cp "{folder}/${{file##*/}}" "${{!#}}"; done
+# scp root@old1:FILE... DIRECTORY
+for file in "${{@:1:$#-1}}"; do cp "{directory}/${{file##*/}}" "${{!#}}"; done
 """
 LONG = 120  # seconds
 
@@ -52,22 +52,22 @@ class Machines:
 
     def __init__(self, cluster, hosts, old):
         self.cluster, self.hosts = cluster, hosts
-        scp = cluster.folder / "tools/scp"
+        scp = cluster.directory / "tools/scp"
         scp.parent.mkdir()
-        scp.write_text(COPY.format(folder=old.folder))
+        scp.write_text(COPY.format(directory=old.directory))
         scp.chmod(0o755)
         self.path = f"{scp.parent}:{BUILD}:{os.environ['PATH']}"
         for name in NEW:
-            (cluster.folder / name / "run").mkdir(parents=True, mode=0o700)
+            (cluster.directory / name / "run").mkdir(parents=True, mode=0o700)
 
     def start(self, host, command, stdout=None):
         """Starts a command line on a machine. It ends with the test at the latest."""
-        folder = self.cluster.folder / host
-        environment = {**os.environ, "PATH": self.path, "HOME": str(folder), "WARREN_RUN_DIR": str(folder / "run")}
+        directory = self.cluster.directory / host
+        environment = {**os.environ, "PATH": self.path, "HOME": str(directory), "WARREN_RUN_DIR": str(directory / "run")}
         words = self.hosts.command(host, "bash", "-c", command.removesuffix("&"))
-        with open(folder / "log", "ab") as log:
+        with open(directory / "log", "ab") as log:
             process = subprocess.Popen(
-                words, env=environment, cwd=folder, text=True, start_new_session=True, stderr=log, stdout=stdout or log
+                words, env=environment, cwd=directory, text=True, start_new_session=True, stderr=log, stdout=stdout or log
             )
         self.cluster.cleanup.callback(kill, process)
         return process
@@ -78,7 +78,7 @@ class Machines:
             output, _ = process.communicate(timeout=LONG)
         except subprocess.TimeoutExpired as expired:
             raise AssertionError(f"'{command}' has not ended, and has printed {expired.output!r}") from None
-        log = (self.cluster.folder / host / "log").read_text()
+        log = (self.cluster.directory / host / "log").read_text()
         assert process.returncode == 0, f"the exit code of '{command}', which prints {output[-1500:] + log[-400:]!r}"
         return output
 

@@ -59,7 +59,7 @@ class Health:
         self.check_log()
 
     def check_log(self):
-        with open(self.node.folder / "log", "rb") as log:
+        with open(self.node.directory / "log", "rb") as log:
             log.seek(self.log_position)
             lines, newline, _ = log.read().rpartition(b"\n")
         self.log_position += len(lines + newline)

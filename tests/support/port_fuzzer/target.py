@@ -5,8 +5,8 @@ import re
 
 from tests.support.api import EVERYTHING, Api, names, quote
 from tests.support.certificates import Authority
-from tests.support.logins import directory
-from tests.support.logins.servers import Provider, Service
+from tests.support.auth import directory
+from tests.support.auth.servers import Provider, Service
 from tests.support.port_fuzzer.mutations import MIB
 from tests.support.ports import free_port
 from tests.support.registry.grpc_client import OFFSET

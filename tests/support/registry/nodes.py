@@ -23,7 +23,7 @@ class RegistryNode(Node):
         # The scenario's own clients answer no detection request while it waits for something else.
         registry = {"tcp.port": self.registry_port, "idle_timeout": 600_000, "probes": "false", **registry}
         lines = [f"registry.{key} = {value}\n" for key, value in registry.items() if value is not None]
-        self.config = self.folder / "rabbitmq.conf"
+        self.config = self.directory / "rabbitmq.conf"
         self.config.write_text("".join(["shard_poll_time = 0\n", settings, *lines]))
         self.options += ["--config", str(self.config)]
         cluster.nodes.append(self)

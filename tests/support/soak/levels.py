@@ -27,7 +27,7 @@ def file_bytes(paths):
 
 def sample(node):
     """`store` is all of the data directory except the WAL."""
-    paths, wal = (set((node.folder / folder).rglob("*")) for folder in ("data", "data/journal"))
+    paths, wal = (set((node.directory / directory).rglob("*")) for directory in ("data", "data/journal"))
     return {
         "memory": node.memory(),
         "wal": file_bytes(wal),

@@ -11,14 +11,14 @@ namespace {
 
 // Completes a line in bash, which replaces `end`. The tool is a script that prints one candidate.
 std::string complete(std::string_view line, std::string_view end, std::string_view candidate) {
-  std::string folder = "/tmp/completion_test.XXXXXX";
-  REQUIRE(::mkdtemp(folder.data()) != nullptr);
-  std::ofstream(folder + "/warrenctl") << "#!/bin/sh\necho '" << candidate << "'\n";
-  std::ofstream(folder + "/script") << completion_script("bash") << "COMP_LINE='" << line
-                                    << "'; COMP_POINT=${#COMP_LINE}\n_warrenctl " << folder << "/warrenctl '" << end
-                                    << "'\nprintf '%s|' \"${COMPREPLY[@]}\"\n";
+  std::string directory = "/tmp/completion_test.XXXXXX";
+  REQUIRE(::mkdtemp(directory.data()) != nullptr);
+  std::ofstream(directory + "/warrenctl") << "#!/bin/sh\necho '" << candidate << "'\n";
+  std::ofstream(directory + "/script") << completion_script("bash") << "COMP_LINE='" << line
+                                       << "'; COMP_POINT=${#COMP_LINE}\n_warrenctl " << directory << "/warrenctl '"
+                                       << end << "'\nprintf '%s|' \"${COMPREPLY[@]}\"\n";
   std::FILE* shell =
-      ::popen(("chmod +x " + folder + "/warrenctl; bash " + folder + "/script; rm -r " + folder).c_str(), "r");
+      ::popen(("chmod +x " + directory + "/warrenctl; bash " + directory + "/script; rm -r " + directory).c_str(), "r");
   REQUIRE(shell != nullptr);
   std::string out;
   for (int c = std::fgetc(shell); c != EOF; c = std::fgetc(shell)) out += static_cast<char>(c);

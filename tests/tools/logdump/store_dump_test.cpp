@@ -5,23 +5,23 @@
 #include "broker/catalog/codec/definition_records.hpp"
 #include "shard/storage/run_store_job.hpp"
 #include "tests/persist/store/store_content.hpp"
-#include "tests/persist/store/store_folder.hpp"
+#include "tests/persist/store/store_directory.hpp"
 #include "tests/tools/logdump/lines.hpp"
 
 namespace warren::store_dump_test {
 
 using namespace warren::logdump;
+using persist::StoreDirectory;
 using persist::StoreFiles;
-using persist::StoreFolder;
 using testing::PrintedLines;
 
 namespace {
 
 // Returns a store with a value in each table.
 StoreFiles small_store() {
-  StoreFolder folder;
+  StoreDirectory directory;
   {
-    const auto store = folder.open_store();
+    const auto store = directory.open_store();
     shard::StoreJob job;
     const broker::MessageRef message = testing::sample_message(std::string(3000, 'b'));
     job.bodies.push_back({BodyId(5), message});
@@ -35,14 +35,14 @@ StoreFiles small_store() {
     job.checkpoints.push_back({0, 12, 3456});
     REQUIRE(shard::run_store_job(job, *store).ok());
   }
-  return folder.files();
+  return directory.files();
 }
 
 std::string dump(const StoreFiles& files, bool sound) {
-  const StoreFolder folder(files);
+  const StoreDirectory directory(files);
   PrintedLines lines;
-  CHECK(dump_store(folder.path(), 10, lines.print) == sound);
-  CHECK(folder.files() == files);
+  CHECK(dump_store(directory.path(), 10, lines.print) == sound);
+  CHECK(directory.files() == files);
   return lines.text;
 }
 
@@ -70,6 +70,6 @@ TEST_CASE("a corrupt value is reported, and all other values are printed") {
         kSmall + kChunk + "bodies: key \"\\xff\\x00\\x00\\x00\\x00\\x00\\x00\\x00\\x05\", CORRUPT\n");
 }
 
-TEST_CASE("a folder without a store has nothing to print") { CHECK(dump({}, true).empty()); }
+TEST_CASE("a directory without a store has nothing to print") { CHECK(dump({}, true).empty()); }
 
 }  // namespace warren::store_dump_test

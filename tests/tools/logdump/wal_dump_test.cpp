@@ -6,7 +6,7 @@
 
 #include "persist/wal/format.hpp"
 #include "persist/wal/writer.hpp"
-#include "tests/persist/memory_folder.hpp"
+#include "tests/persist/memory_directory.hpp"
 #include "tests/tools/logdump/lines.hpp"
 
 namespace warren::wal_dump_test {
@@ -21,7 +21,7 @@ constexpr std::uint64_t kFirstBatch = persist::kFirstBatchOffset;
 // A WAL with two batches: an enqueued message, and its removal.
 struct SampleWal {
   SampleWal() {
-    auto writer = persist::WalWriter::open(folder, {.shard = 2, .segment_bytes = 8192}, {});
+    auto writer = persist::WalWriter::open(directory, {.shard = 2, .segment_bytes = 8192}, {});
     REQUIRE(writer.ok());
     broker::WalRecordWriter records;
     records.begin(writer->new_buffer());
@@ -32,14 +32,14 @@ struct SampleWal {
     writer->append(records.take());
     REQUIRE(writer->begin_sync().run().ok());
   }
-  std::string& bytes() { return folder.bytes("2.0"); }
+  std::string& bytes() { return directory.bytes("2.0"); }
   std::string dump(bool sound) {
     PrintedLines lines;
-    CHECK(dump_wal_file(folder, "2.0", 40, lines.print) == sound);
+    CHECK(dump_wal_file(directory, "2.0", 40, lines.print) == sound);
     return lines.text;
   }
 
-  persist::MemoryFolder folder;
+  persist::MemoryDirectory directory;
 };
 
 const std::string kHead = "2.0: 8192 bytes, shard 2, segment 1, begins at LSN 0, durable up to 0\n";
@@ -91,10 +91,10 @@ TEST_CASE("a segment needs one valid copy of its header") {
 
 TEST_CASE("a directory of WALs is printed in the order of segments, and other files are listed") {
   SampleWal wal;
-  REQUIRE(wal.folder.create("1.4", 8192).ok());
-  REQUIRE(wal.folder.create("notes", 10).ok());
+  REQUIRE(wal.directory.create("1.4", 8192).ok());
+  REQUIRE(wal.directory.create("notes", 10).ok());
   PrintedLines lines;
-  CHECK(dump_wal_folder(wal.folder, 40, lines.print));
+  CHECK(dump_wal_directory(wal.directory, 40, lines.print));
   CHECK(lines.text == "notes: not a WAL segment\n1.4: 8192 bytes, preallocated, never used\n" + kHead + kFirst +
                           kSecond + "  ends at offset 4216, LSN 120\n");
 }
@@ -105,7 +105,7 @@ TEST_CASE("a dump ends after any corruption") {
     SampleWal wal;
     wal.bytes()[at] ^= 0x10;
     PrintedLines lines;
-    dump_wal_file(wal.folder, "2.0", 40, lines.print);
+    dump_wal_file(wal.directory, "2.0", 40, lines.print);
     CHECK(!lines.text.empty());
   }
 }

@@ -1,5 +1,5 @@
 // Runs the tool as rabbitmqadmin, a client of the HTTP API with the commands and outputs of version 1 of RabbitMQ's
-// script. Only this part of the folder does I/O.
+// script. Only this part of the directory does I/O.
 #pragma once
 
 #include <string>
@@ -12,8 +12,8 @@ namespace warren::ctl::rabbitmqadmin {
 
 inline constexpr std::string_view kProgram = "rabbitmqadmin";
 
-// Runs the command in the words after the program's name. `home` is the folder of the default configuration file; null:
-// there is none. Returns the exit code: 0, or 1 after any error.
+// Runs the command in the words after the program's name. `home` is the directory of the default configuration file;
+// null: there is none. Returns the exit code: 0, or 1 after any error.
 int run(const std::vector<std::string>& words, const ToolEnvironment& environment, const char* home);
 
 }  // namespace warren::ctl::rabbitmqadmin

@@ -22,7 +22,7 @@
 #include "persist/disk/backup.hpp"
 #include "persist/disk/disk_file.hpp"
 #include "persist/disk/guarded_open.hpp"
-#include "persist/disk/read_only_folder.hpp"
+#include "persist/disk/read_only_directory.hpp"
 #include "persist/store/file_store.hpp"
 #include "shard/backup/backup_definitions.hpp"
 #include "shard/storage/recovery.hpp"
@@ -47,7 +47,7 @@ std::set<std::string> read_line_set(const std::string& path) {
 std::uint64_t count_messages(const broker::QueueContents& contents) {
   std::uint64_t count = contents.messages.size();
   contents.storage->chunks().for_each(
-      [&](broker::Level, Position, const broker::ChunkIndex::Chunk& chunk) { count += chunk.live; });
+      [&](broker::Priority, Position, const broker::ChunkIndex::Chunk& chunk) { count += chunk.live; });
   return count;
 }
 
@@ -56,19 +56,19 @@ std::uint64_t count_messages(const broker::QueueContents& contents) {
 bool visit_messages(QueueId queue, const broker::QueueContents& contents, persist::Store& store,
                     const SavedData::Visit& visit) {
   const broker::ChunkIndex& chunks = contents.storage->chunks();
-  std::map<Position, broker::Level> starts;
-  chunks.for_each([&](broker::Level level, Position first, const auto&) { starts.emplace(first, level); });
+  std::map<Position, broker::Priority> starts;
+  chunks.for_each([&](broker::Priority priority, Position first, const auto&) { starts.emplace(first, priority); });
   auto outside = contents.messages.begin();
   const auto visit_outside = [&](Position end) {
     for (; outside != contents.messages.end() && outside->position < end; ++outside)
       if (!visit(outside->message)) return false;
     return true;
   };
-  for (const auto& [first, level] : starts) {
+  for (const auto& [first, priority] : starts) {
     if (!visit_outside(first)) return false;
-    const shard::ChunkReply chunk = shard::read_chunk({{queue, {}}, level, first}, store);
+    const shard::ChunkReply chunk = shard::read_chunk({{queue, {}}, priority, first}, store);
     for (const broker::StoredMessage& one : chunk.messages)
-      if (one.message && chunks.find_holding(level, one.position) && !visit(one.message)) return false;
+      if (one.message && chunks.find_holding(priority, one.position) && !visit(one.message)) return false;
   }
   return visit_outside(~Position{0});
 }
@@ -95,7 +95,7 @@ bool is_in_use(const std::string& directory) {
 
 struct SavedData::State {
   explicit State(const std::string& directory)
-      : lock(persist::open_guarded(directory + "/lock", O_RDONLY)), store_folder(directory + "/store") {}
+      : lock(persist::open_guarded(directory + "/lock", O_RDONLY)), store_directory(directory + "/store") {}
 
   // The queue or its partitions.
   std::vector<QueueId> parts_of(const std::string& vhost, std::string_view name) const {
@@ -104,8 +104,8 @@ struct SavedData::State {
     return queue->is_partition() ? queue->partitioning->partitions : std::vector{queue->ref.id};
   }
 
-  persist::FileDescriptor lock;  // see persist::FolderLock; a backup has none
-  persist::ReadOnlyFolder store_folder;
+  persist::FileDescriptor lock;  // see persist::DirectoryLock; a backup has none
+  persist::ReadOnlyDirectory store_directory;
   std::unique_ptr<persist::FileStore> store;
   std::unique_ptr<broker::Catalog> catalog;
   std::map<QueueId, broker::QueueContents> queues;  // each is in the catalog
@@ -126,19 +126,19 @@ Result<std::unique_ptr<SavedData>, std::string> SavedData::open(const std::strin
       return fmt::format("cannot read {}: {}", directory, error ? error.message() : "there is no such directory");
     return fmt::format("{} is neither a backup nor a data directory", directory);
   }
-  for (const char* folder : {"/store", "/journal"})
-    if (persist::may_be_planted_symlink(directory + folder))
-      return fmt::format("{}{} is a symbolic link, which root does not follow", directory, folder);
+  for (const char* part : {"/store", "/journal"})
+    if (persist::may_be_planted_symlink(directory + part))
+      return fmt::format("{}{} is a symbolic link, which root does not follow", directory, part);
   auto state = std::make_unique<State>(directory);
   if (state->lock.is_open() && ::flock(state->lock.number(), LOCK_SH | LOCK_NB) != 0)
     return fmt::format("a node is running in {}: stop it, or make a copy with 'backup --node-only'", directory);
-  auto store = persist::FileStore::open(state->store_folder, directory + "/store", {.read_only = true});
+  auto store = persist::FileStore::open(state->store_directory, directory + "/store", {.read_only = true});
   if (!store) return store.error().message;
   state->store = std::move(*store);
 
-  // The backup of a cluster has no folder for WALs, and none among its files.
+  // The backup of a cluster has no directory for WALs, and none among its files.
   const bool has_wals = std::filesystem::exists(directory + "/journal", error);
-  persist::ReadOnlyFolder wals(has_wals ? directory + "/journal" : directory);
+  persist::ReadOnlyDirectory wals(has_wals ? directory + "/journal" : directory);
   auto disk = shard::read_disk(wals, *state->store);
   if (!disk) return disk.error().message;
   state->catalog = std::move(disk->catalog);

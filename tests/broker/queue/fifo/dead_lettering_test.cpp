@@ -203,7 +203,7 @@ TEST_CASE("dead messages can be paged out, and are loaded when the service asks 
   CHECK(f.take_dead_letters() == "");
   f.queue.take_chunk_requests(1, loads, true);
   REQUIRE(loads.size() == 1);
-  CHECK(f.queue.on_chunk_loaded(loads[0].level, loads[0].first, writes[0].messages, f.now, f.effects) == 0);
+  CHECK(f.queue.on_chunk_loaded(loads[0].priority, loads[0].first, writes[0].messages, f.now, f.effects) == 0);
   CHECK(f.take_dead_letters() == "a:expired b:expired c:expired");
   CHECK(f.queue.messages().positions().empty());
 }

@@ -44,27 +44,27 @@ class CheckedLevel {
   }
 
   void compare() {
-    REQUIRE(level_.size() == ready_.size());
-    REQUIRE(level_.empty() == ready_.empty());
+    REQUIRE(priority_.size() == ready_.size());
+    REQUIRE(priority_.empty() == ready_.empty());
     std::size_t bytes = 0;
     std::set<Position> hot;
-    level_.for_each_hot([&](const QueuedMessage& queued) {
+    priority_.for_each_hot([&](const QueuedMessage& queued) {
       bytes += queued.message->footprint_bytes();
       CHECK(ready_.contains(position_of(queued)));
       CHECK(hot.insert(position_of(queued)).second);
     });
-    REQUIRE(level_.in_memory().bytes == bytes);
-    if (level_.available()) {
-      REQUIRE(position_of(level_.head()) == *ready_.begin());
-      CHECK(level_.head().message->routing_key() == "m" + std::to_string(*ready_.begin()));
-      CHECK(level_.next_deadline() == level_.head().deadline);
+    REQUIRE(priority_.in_memory().bytes == bytes);
+    if (priority_.available()) {
+      REQUIRE(position_of(priority_.head()) == *ready_.begin());
+      CHECK(priority_.head().message->routing_key() == "m" + std::to_string(*ready_.begin()));
+      CHECK(priority_.next_deadline() == priority_.head().deadline);
     }
   }
 
   // Loads and pops everything in order.
   void drain() {
-    while (!level_.empty()) {
-      if (level_.available()) {
+    while (!priority_.empty()) {
+      if (priority_.available()) {
         pop();
       } else {
         write_all();
@@ -86,12 +86,12 @@ class CheckedLevel {
  private:
   void push() {
     ready_.insert(next_position_);
-    level_.push({message_at(next_position_), next_position_, 0, kNever});
+    priority_.push({message_at(next_position_), next_position_, 0, kNever});
     next_position_ += 1 + rng_.below(3);
   }
   void pop() {
-    if (!level_.available()) return;
-    QueuedMessage queued = level_.pop();
+    if (!priority_.available()) return;
+    QueuedMessage queued = priority_.pop();
     REQUIRE(position_of(queued) == *ready_.begin());
     ready_.erase(ready_.begin());
     if (rng_.one_in(3)) unacked_.push_back(std::move(queued));
@@ -100,13 +100,13 @@ class CheckedLevel {
     if (unacked_.empty()) return;
     std::swap(unacked_[rng_.below(unacked_.size())], unacked_.back());
     ready_.insert(unacked_.back().position);
-    level_.requeue({std::move(unacked_.back())});
+    priority_.requeue({std::move(unacked_.back())});
     unacked_.pop_back();
   }
 
   // Works like the queue: messages that are in a chunk already form a range of that chunk.
   void page_out() {
-    std::vector<QueuedMessage> batch = level_.take_coldest(100 + rng_.below(1000), rng_.below(500));
+    std::vector<QueuedMessage> batch = priority_.take_coldest(100 + rng_.below(1000), rng_.below(500));
     std::vector<ColdRange> runs;
     for (QueuedMessage& queued : batch) {
       const auto lies = chunk_of_.find(queued.position);
@@ -130,19 +130,19 @@ class CheckedLevel {
       if (run.state == ColdRange::State::in_memory) run.messages.push_back(std::move(queued));
     }
     open_chunk_ = 0;
-    level_.insert_cold(std::move(runs));
+    priority_.insert_cold(std::move(runs));
   }
   void write() {
     if (unwritten_.empty()) return;
     const Position chunk = *unwritten_.begin();
     unwritten_.erase(unwritten_.begin());
-    level_.on_chunk_written(chunk);
+    priority_.on_chunk_written(chunk);
   }
   void write_all() {
     while (!unwritten_.empty()) write();
   }
   void read_ahead(std::size_t bytes) {
-    level_.read_ahead(0, bytes, first_of_chunk, [this](Position chunk) {
+    priority_.read_ahead(0, bytes, first_of_chunk, [this](Position chunk) {
       CHECK_FALSE(unwritten_.contains(chunk));
       REQUIRE(requested_.insert(chunk).second);
     });
@@ -156,25 +156,25 @@ class CheckedLevel {
     std::vector<QueuedMessage> messages;
     for (const Position position : store_[chunk]) messages.push_back({message_at(position), position, 0, kNever});
     std::uint32_t gone = 0;
-    for (std::size_t i = 0; i < level_.cold().size(); ++i) {
-      const ColdRange& run = level_.cold()[i];
+    for (std::size_t i = 0; i < priority_.cold().size(); ++i) {
+      const ColdRange& run = priority_.cold()[i];
       if (run.chunk != chunk || run.state != ColdRange::State::loading) continue;
       gone += static_cast<std::uint32_t>(std::erase_if(ready_, [&](Position position) {
         return position >= run.first && position <= run.last && !store_[chunk].contains(position);
       }));
     }
     const PriorityLevel::MissingMessages lost =
-        level_.on_chunk_loaded(chunk, store_[chunk].empty() ? 0 : *store_[chunk].rbegin(), std::move(messages));
+        priority_.on_chunk_loaded(chunk, store_[chunk].empty() ? 0 : *store_[chunk].rbegin(), std::move(messages));
     CHECK(lost.messages == gone);
     CHECK(lost.body_bytes == gone * kBodyBytes);
   }
   void clear() {
-    level_.clear();
+    priority_.clear();
     ready_.clear();
   }
 
   Rng rng_;
-  PriorityLevel level_;
+  PriorityLevel priority_;
   std::set<Position> ready_;
   std::vector<QueuedMessage> unacked_;
   std::map<Position, std::set<Position>> store_;  // chunks
@@ -201,9 +201,9 @@ std::vector<QueuedMessage> messages(Position first, Position last) {
   return all;
 }
 
-std::vector<Position> take_requests(PriorityLevel& level, std::size_t bytes) {
+std::vector<Position> take_requests(PriorityLevel& priority, std::size_t bytes) {
   std::vector<Position> chunks;
-  level.read_ahead(0, bytes, first_of_chunk, [&](Position chunk) { chunks.push_back(chunk); });
+  priority.read_ahead(0, bytes, first_of_chunk, [&](Position chunk) { chunks.push_back(chunk); });
   return chunks;
 }
 
@@ -238,68 +238,68 @@ TEST_CASE("messages that are missing in a corrupt chunk are counted as lost, and
 }
 
 TEST_CASE("recovered ranges are loaded in order, and no chunk twice") {
-  PriorityLevel level;
-  level.restore_cold({cold_range(1, 2), cold_range(3, 4), cold_range(7, 9)});
-  level.push({message_at(10), 10, 0, kNever});
-  CHECK(level.size() == 8);
-  CHECK_FALSE(level.available());
-  CHECK(take_requests(level, 1) == Positions{1});
-  CHECK(take_requests(level, 1).empty());
-  CHECK(take_requests(level, 1 << 20) == Positions{3, 7});
-  CHECK(level.on_chunk_loaded(3, 4, messages(3, 4)).messages == 0);
-  CHECK_FALSE(level.available());
-  CHECK(level.on_chunk_loaded(1, 2, messages(1, 2)).messages == 0);
-  for (Position position = 1; position <= 4; ++position) CHECK(position_of(level.pop()) == position);
-  CHECK_FALSE(level.available());
-  CHECK(level.on_chunk_loaded(7, 9, {}).messages == 3);
-  CHECK(position_of(level.pop()) == 10);
-  CHECK(level.empty());
+  PriorityLevel priority;
+  priority.restore_cold({cold_range(1, 2), cold_range(3, 4), cold_range(7, 9)});
+  priority.push({message_at(10), 10, 0, kNever});
+  CHECK(priority.size() == 8);
+  CHECK_FALSE(priority.available());
+  CHECK(take_requests(priority, 1) == Positions{1});
+  CHECK(take_requests(priority, 1).empty());
+  CHECK(take_requests(priority, 1 << 20) == Positions{3, 7});
+  CHECK(priority.on_chunk_loaded(3, 4, messages(3, 4)).messages == 0);
+  CHECK_FALSE(priority.available());
+  CHECK(priority.on_chunk_loaded(1, 2, messages(1, 2)).messages == 0);
+  for (Position position = 1; position <= 4; ++position) CHECK(position_of(priority.pop()) == position);
+  CHECK_FALSE(priority.available());
+  CHECK(priority.on_chunk_loaded(7, 9, {}).messages == 3);
+  CHECK(position_of(priority.pop()) == 10);
+  CHECK(priority.empty());
 }
 
 TEST_CASE("a chunk with two ranges is requested once") {
-  PriorityLevel level;
+  PriorityLevel priority;
   ColdRange first = cold_range(1, 2), second = cold_range(5, 6);
   second.chunk = 1;
-  level.restore_cold({first, second});
-  CHECK(take_requests(level, 1 << 20) == Positions{1});
-  CHECK(level.on_chunk_loaded(1, 6, messages(1, 6)).messages == 0);
-  for (const Position position : {1u, 2u, 5u, 6u}) CHECK(position_of(level.pop()) == position);
+  priority.restore_cold({first, second});
+  CHECK(take_requests(priority, 1 << 20) == Positions{1});
+  CHECK(priority.on_chunk_loaded(1, 6, messages(1, 6)).messages == 0);
+  for (const Position position : {1u, 2u, 5u, 6u}) CHECK(position_of(priority.pop()) == position);
 }
 
 TEST_CASE("a part of the front stays in memory, and small tails are not paged out") {
-  PriorityLevel level;
-  for (Position position = 1; position <= 10; ++position) level.push({message_at(position), position, 0, kNever});
-  const std::size_t each = level.in_memory().bytes / 10;
-  CHECK(level.take_coldest(1 << 20, 3 * each).size() == 7);
-  CHECK(level.take_coldest(1 << 20, 0).size() == 2);
-  CHECK(level.take_coldest(1 << 20, 0).empty());
-  CHECK(level.in_memory().bytes == each);
+  PriorityLevel priority;
+  for (Position position = 1; position <= 10; ++position) priority.push({message_at(position), position, 0, kNever});
+  const std::size_t each = priority.in_memory().bytes / 10;
+  CHECK(priority.take_coldest(1 << 20, 3 * each).size() == 7);
+  CHECK(priority.take_coldest(1 << 20, 0).size() == 2);
+  CHECK(priority.take_coldest(1 << 20, 0).empty());
+  CHECK(priority.in_memory().bytes == each);
 }
 
 TEST_CASE("a deadline in a chunk is known to be hidden") {
-  PriorityLevel level;
+  PriorityLevel priority;
   ColdRange run = cold_range(1, 1);
   run.has_deadlines = true;
-  level.restore_cold({run});
-  CHECK(level.hides_deadline());
-  CHECK(level.next_deadline() == kNever);
-  take_requests(level, 1);
-  level.on_chunk_loaded(1, 1, {{message_at(1), 1, 0, 77}});
-  CHECK_FALSE(level.hides_deadline());
-  CHECK(level.next_deadline() == 77);
+  priority.restore_cold({run});
+  CHECK(priority.hides_deadline());
+  CHECK(priority.next_deadline() == kNever);
+  take_requests(priority, 1);
+  priority.on_chunk_loaded(1, 1, {{message_at(1), 1, 0, 77}});
+  CHECK_FALSE(priority.hides_deadline());
+  CHECK(priority.next_deadline() == 77);
 }
 
 TEST_CASE("a chunk that is written keeps no memory for its messages") {
-  PriorityLevel level;
-  level.push({message_at(1), 1, 0, kNever});
+  PriorityLevel priority;
+  priority.push({message_at(1), 1, 0, kNever});
   ColdRange run = cold_range(2, 400);
   run.messages = messages(2, 400);
   run.state = ColdRange::State::in_memory;
-  level.insert_cold({run});
-  level.on_chunk_written(2);
-  REQUIRE(level.cold().size() == 1);
-  CHECK(level.cold().front().state == ColdRange::State::paged_out);
-  CHECK(level.cold().front().messages.capacity() == 0);
+  priority.insert_cold({run});
+  priority.on_chunk_written(2);
+  REQUIRE(priority.cold().size() == 1);
+  CHECK(priority.cold().front().state == ColdRange::State::paged_out);
+  CHECK(priority.cold().front().messages.capacity() == 0);
 }
 
 }  // namespace warren::priority_level_test

@@ -24,8 +24,8 @@ std::vector<Position> take_all(ReadyMessages& order) {
 }
 
 void requeue(ReadyMessages& order, QueuedMessage queued) {
-  const Level level = order.level_of(*queued.message);
-  order.requeue(level, {std::move(queued)});
+  const Priority priority = order.priority_of(*queued.message);
+  order.requeue(priority, {std::move(queued)});
 }
 
 using Positions = std::vector<Position>;

@@ -55,13 +55,13 @@ struct ChunkStore {
     const std::size_t first = writes.size();
     fixture.queue.messages().page_out(bytes, chunk_bytes, fixture.now, writes);
     for (std::size_t i = first; i < writes.size(); ++i)
-      fixture.queue.messages().on_chunk_written(writes[i].key.level, writes[i].key.first);
+      fixture.queue.messages().on_chunk_written(writes[i].key.priority, writes[i].key.first);
   }
   // The first call writes the messages, and the second one drops them.
   void evict() {
     QueueMessages& messages = fixture.queue.messages();
     messages.evict(1 << 20, 1, fixture.now, writes);
-    for (const ChunkWrite& write : writes) messages.on_chunk_written(write.key.level, write.key.first);
+    for (const ChunkWrite& write : writes) messages.on_chunk_written(write.key.priority, write.key.first);
     messages.evict(1 << 20, 1, fixture.now, writes);
   }
   std::vector<ChunkRequest> take_requests(std::size_t bytes = 1) {
@@ -71,9 +71,9 @@ struct ChunkStore {
   }
   std::uint32_t load_chunk(const ChunkRequest& load) {
     for (const ChunkWrite& write : writes)
-      if (write.key.level == load.level && write.key.first == load.first)
-        return fixture.queue.on_chunk_loaded(load.level, load.first, write.messages, fixture.now, fixture.effects);
-    return fixture.queue.on_chunk_loaded(load.level, load.first, {}, fixture.now, fixture.effects);
+      if (write.key.priority == load.priority && write.key.first == load.first)
+        return fixture.queue.on_chunk_loaded(load.priority, load.first, write.messages, fixture.now, fixture.effects);
+    return fixture.queue.on_chunk_loaded(load.priority, load.first, {}, fixture.now, fixture.effects);
   }
   void load_all() {
     for (std::vector<ChunkRequest> loads = take_requests(); !loads.empty(); loads = take_requests())
@@ -293,7 +293,7 @@ TEST_CASE("each priority is paged out to its own chunks, and the highest is load
   CHECK(fixture.take_deliveries() == "c0");
   const std::vector<ChunkRequest> loads = cold.take_requests();
   REQUIRE(loads.size() == 1);
-  CHECK(loads[0].level == 2);
+  CHECK(loads[0].priority == 2);
   cold.load_chunk(loads[0]);
   cold.load_all();
   CHECK(fixture.take_deliveries() == "c1 c2 b0 b1 b2 a0 a1 a2");

@@ -100,17 +100,17 @@ TEST_CASE("paged-out messages are still found by position, and pages take turns 
   CHECK(first.first == 0);
   CHECK(first.last == 31);
   for (const Position next : {32, 64, 96, 128, 160, 192, 0}) CHECK(unacked.next_in_memory(1).first == next);
-  const auto at_level_3 = [](const QueuedMessage& queued) {
-    return queued.position % 2 == 0 ? std::optional<Level>(3) : std::nullopt;
+  const auto at_priority_3 = [](const QueuedMessage& queued) {
+    return queued.position % 2 == 0 ? std::optional<Priority>(3) : std::nullopt;
   };
-  CHECK(unacked.page_out(0, 63, at_level_3) == 31 * message("k")->footprint_bytes());
-  unacked.page_out(0, 63, [](const QueuedMessage&) { return std::optional<Level>(0); });
+  CHECK(unacked.page_out(0, 63, at_priority_3) == 31 * message("k")->footprint_bytes());
+  unacked.page_out(0, 63, [](const QueuedMessage&) { return std::optional<Priority>(0); });
   for (const Position next : {64, 96, 128, 160, 192, 64}) CHECK(unacked.next_in_memory(1).first == next);
   std::size_t paged = 0;
   unacked.take(1, 100, kConsumerChannel, [&](UnackedMessage&& one) {
     if (one.queued.message.get() != nullptr) return;
     ++paged;
-    CHECK(one.level == (one.queued.position % 2 == 0 ? 3 : 0));
+    CHECK(one.priority == (one.queued.position % 2 == 0 ? 3 : 0));
   });
   CHECK(paged == 63);
   CHECK(unacked.size() == 100);

@@ -25,7 +25,7 @@ struct PagedOutFixture : QueueFixture {
     std::vector<ChunkWrite> fresh;
     queue.messages().page_out(1 << 20, 3 * kBodyBytes, now, fresh);
     queue.messages().page_out_unacked(1 << 20, 3 * kBodyBytes, now, fresh);
-    for (const ChunkWrite& write : fresh) queue.messages().on_chunk_written(write.key.level, write.key.first);
+    for (const ChunkWrite& write : fresh) queue.messages().on_chunk_written(write.key.priority, write.key.first);
     writes.insert(writes.end(), fresh.begin(), fresh.end());
   }
   // Loads the chunks that the queue requests. Returns their number.
@@ -37,9 +37,9 @@ struct PagedOutFixture : QueueFixture {
       for (const ChunkRequest& load : std::exchange(loads, {})) {
         ++count;
         for (const ChunkWrite& write : writes)
-          if (write.key.level == load.level && write.key.first == load.first)
+          if (write.key.priority == load.priority && write.key.first == load.first)
             lost_messages += queue.on_chunk_loaded(
-                load.level, load.first, damaged ? std::vector<StoredMessage>() : write.messages, now, effects);
+                load.priority, load.first, damaged ? std::vector<StoredMessage>() : write.messages, now, effects);
         end_batch();
       }
     return count;
@@ -92,7 +92,7 @@ TEST_CASE("requeued messages are paged out again, except the next one") {
   const std::size_t all = fixture.queue.messages().memory().ready_bytes;
   std::vector<ChunkWrite> writes;
   fixture.queue.messages().page_out(1 << 20, 5 * kBodyBytes, fixture.now, writes);
-  for (const ChunkWrite& write : writes) fixture.queue.messages().on_chunk_written(write.key.level, write.key.first);
+  for (const ChunkWrite& write : writes) fixture.queue.messages().on_chunk_written(write.key.priority, write.key.first);
   CHECK(fixture.queue.messages().memory().ready_bytes == all / 50);
   CHECK(fixture.queue.stats().ready == 50);
 }

@@ -75,7 +75,7 @@ void QueueDisk::finish_job() {
   for (const ChunkMeta& note : job.chunk_meta) store_.chunk_meta[note.key] = note;
   if (job.queue) store_.queue = job.queue;
   store_.wal_start = job.wal_start;
-  for (const ChunkWrite& write : job.writes) queue_.messages().on_chunk_written(write.key.level, write.key.first);
+  for (const ChunkWrite& write : job.writes) queue_.messages().on_chunk_written(write.key.priority, write.key.first);
 }
 
 void QueueDisk::request_chunks() { queue_.take_chunk_requests(1 + rng_.below(3000), requests_, true); }
@@ -89,7 +89,7 @@ std::optional<ChunkRequest> QueueDisk::take_request() {
 }
 
 std::vector<StoredMessage> QueueDisk::read_chunk(const ChunkRequest& load) const {
-  const auto found = store_.chunks.find({load.queue.id, load.level, load.first});
+  const auto found = store_.chunks.find({load.queue.id, load.priority, load.first});
   if (found == store_.chunks.end()) return {};
   std::vector<StoredMessage> messages = found->second;
   for (StoredMessage& one : messages) one.message = read_back(*one.message);

@@ -156,7 +156,7 @@ void QueueModel::reply_to_get(const Get& get) {
   if (!answer.message || !same_messages(*answer.message, *message.message) || answer.position != place.second ||
       !is_flag_right(answer.redelivered, place.second, message) || answer.remaining != ready_.size())
     set_error("get gave something else");
-  delivery_order_.on_delivered(level_of(message), place.second);
+  delivery_order_.on_delivered(priority_of(message), place.second);
   if (!get.no_ack) unacked_[place.second] = {message, get.session, get.channel};
 }
 
@@ -307,7 +307,7 @@ bool QueueModel::deliver(Position position, ModelMessage message) {
     }
   }
   consumer.deliveries_to_others.clear();
-  delivery_order_.on_delivered(level_of(message), position);
+  delivery_order_.on_delivered(priority_of(message), position);
   consumer.window -= message.message->body_bytes() + limits::kDeliveryOverheadBytes;
   if (consumer.consume.no_ack) return false;
   ++consumer.unacked;
@@ -333,7 +333,7 @@ void QueueModel::discard(Position position, const ModelMessage& message, DeathRe
   if (!settings_.dead_letter) return;
   ++dead_count_;
   if (settings_.durable && message.message->traits().persistent)
-    last_dead_[level_of(message)] = std::max(last_dead_[level_of(message)], position);
+    last_dead_[priority_of(message)] = std::max(last_dead_[priority_of(message)], position);
   waiting_dead_.push_back(position);
   discarded_[position] = {message, kDeadLetters, {0, static_cast<ChannelNumber>(reason)}};
 }
@@ -349,7 +349,7 @@ std::string QueueModel::check_dead(const DeadMessage& dead, const Message& messa
   const auto is_concurrent = [&](Position other) {
     const ModelUnacked& one = unacked_.at(other);
     return dead.reason == DeathReason::expired && one.channel == held->second.channel &&
-           level_of(one.message) != level_of(held->second.message);
+           priority_of(one.message) != priority_of(held->second.message);
   };
   const auto first = std::ranges::find_if_not(waiting_dead_, is_concurrent);
   if (first == waiting_dead_.end() || *first != dead.position) return "a dead message has overtaken another";

@@ -52,7 +52,7 @@ class QueueModel {
   // Checks the events after a chunk was loaded: replies to waiting gets, and deliveries that had to wait.
   std::string check_loaded(Instant now, const std::vector<AddressedEvent>& events, RejectedPublishes& rejected);
   // Checks the events after these ready messages were removed out of order.
-  std::string check_removed(Level level, std::span<const Removal> removals, Instant now,
+  std::string check_removed(Priority priority, std::span<const Removal> removals, Instant now,
                             const std::vector<AddressedEvent>& events, RejectedPublishes& rejected);
   std::string check_tick(Instant now, const std::vector<AddressedEvent>& events, RejectedPublishes& rejected);
   // Accepts that deliveries and replies to gets come later, because messages may be paged out.
@@ -70,8 +70,8 @@ class QueueModel {
   std::string check_dead(const DeadMessage& dead, const Message& message, bool was_waiting);
   void finish_dead(Position position) { finished_dead_.push_back(position); }
   ReadyKey ready_key(Position position, const Message& message) const;
-  Level level_of(const ModelMessage& message) const {
-    return static_cast<Level>(-ready_key(0, *message.message).first);
+  Priority priority_of(const ModelMessage& message) const {
+    return static_cast<Priority>(-ready_key(0, *message.message).first);
   }
   Instant next_deadline() const;
 
@@ -117,7 +117,7 @@ class QueueModel {
   // A stored dead message counts as delivered, and one mark per level records that. So an earlier message that has
   // returned undelivered is flagged if it is read from the disk.
   bool is_flag_right(bool redelivered, Position position, const ModelMessage& message) {
-    return redelivered == message.redelivered || (redelivered && position < last_dead_[level_of(message)]);
+    return redelivered == message.redelivered || (redelivered && position < last_dead_[priority_of(message)]);
   }
   void discard(Position position, const ModelMessage& message, DeathReason reason);
   void remove_finished_dead();
@@ -145,7 +145,7 @@ class QueueModel {
     for (auto at = unacked_.upper_bound(ack.last); at != unacked_.begin() && std::prev(at)->first >= ack.first;) {
       const ModelUnacked& one = (--at)->second;
       if (one.session == ack.session && one.channel == ack.channel &&
-          delivery_order_.undo_delivery(level_of(one.message), at->first))
+          delivery_order_.undo_delivery(priority_of(one.message), at->first))
         late.insert(at->first);
     }
     return late;
@@ -164,7 +164,7 @@ class QueueModel {
   std::vector<Position> waiting_dead_;          // in the order of their death
   std::vector<Position> finished_dead_;         // until the end of the batch
   std::size_t dead_count_ = 0;
-  std::map<Level, Position> last_dead_;
+  std::map<Priority, Position> last_dead_;
   std::map<std::uint32_t, ModelConsumer> consumers_;  // by consumer id, which grows
   ConfirmLists confirms_;
   ConfirmLists durable_confirms_;

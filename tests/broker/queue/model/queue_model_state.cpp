@@ -55,10 +55,10 @@ std::string QueueModel::check_durable_events(const std::vector<AddressedEvent>& 
   return finish_check();
 }
 
-std::string QueueModel::check_removed(Level level, std::span<const Removal> removals, Instant now,
+std::string QueueModel::check_removed(Priority priority, std::span<const Removal> removals, Instant now,
                                       const std::vector<AddressedEvent>& events, RejectedPublishes& rejected) {
   start_check(now, events, rejected);
-  for (const Removal& removal : removals) ready_.erase({-level, removal.position});
+  for (const Removal& removal : removals) ready_.erase({-priority, removal.position});
   deliver_ready();
   return finish_check();
 }

@@ -91,7 +91,7 @@ std::string RandomQueueRun::move_dead_message() {
 }
 
 std::string RandomQueueRun::scan_and_remove() {
-  const auto level = static_cast<Level>(rng_.below(queue_.messages().levels()));
+  const auto priority = static_cast<Priority>(rng_.below(queue_.messages().levels()));
   std::vector<Removal> removals;
   auto expected = model_.ready().begin();
   MessageScan scan(1, queue_, {});
@@ -106,7 +106,7 @@ std::string RandomQueueRun::scan_and_remove() {
       if (expected == model_.ready().end() || (expected++)->first != QueueModel::ReadyKey(-at, position))
         return "a scan finds another message";
       if (!is_ready_at(queue_, found->place)) return "a found message is not ready";
-      if (at == level && rng_.one_in(3)) removals.push_back({position, found->message->body_bytes()});
+      if (at == priority && rng_.one_in(3)) removals.push_back({position, found->message->body_bytes()});
     }
   }
   if (expected != model_.ready().end() || scan.scanned() != model_.ready().size()) return "a scan misses messages";
@@ -114,10 +114,10 @@ std::string RandomQueueRun::scan_and_remove() {
   for (const auto& [position, unacked] : model_.unacked()) removals.push_back({position, 1});  // must stay
   std::ranges::sort(removals, {}, &Removal::position);
   events_.clear();
-  if (queue_.remove_ready(level, removals, now_, effects_) != ready) return "another number of messages is removed";
+  if (queue_.remove_ready(priority, removals, now_, effects_) != ready) return "another number of messages is removed";
   for (const Removal& removal : removals)
-    if (is_ready_at(queue_, {level, removal.position})) return "a removed message is ready";
-  return model_.check_removed(level, removals, now_.instant_ms, events_, rejected_publishes_);
+    if (is_ready_at(queue_, {priority, removal.position})) return "a removed message is ready";
+  return model_.check_removed(priority, removals, now_.instant_ms, events_, rejected_publishes_);
 }
 
 // Ends the batch, and sometimes lets time pass.
@@ -160,7 +160,8 @@ std::string RandomQueueRun::load_chunk() {
   if (!load) return "";
   batch_ended_ = false;
   events_.clear();
-  const std::uint32_t lost = queue_.on_chunk_loaded(load->level, load->first, disk_.read_chunk(*load), now_, effects_);
+  const std::uint32_t lost =
+      queue_.on_chunk_loaded(load->priority, load->first, disk_.read_chunk(*load), now_, effects_);
   if (lost != 0) return "messages are lost";
   return model_.check_loaded(now_.instant_ms, events_, rejected_publishes_);
 }

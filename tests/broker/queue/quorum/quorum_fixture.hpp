@@ -22,14 +22,15 @@ struct QuorumFixture : QueueFixture {
   }
   void page_out_unacked() {
     queue.messages().page_out_unacked(1 << 20, 1 << 16, now, store);
-    for (const ChunkWrite& write : store) queue.messages().on_chunk_written(write.key.level, write.key.first);
+    for (const ChunkWrite& write : store) queue.messages().on_chunk_written(write.key.priority, write.key.first);
   }
   void load_chunks() {
     std::vector<ChunkRequest> loads;
     queue.take_chunk_requests(1 << 20, loads, true);
     for (const ChunkRequest& load : loads)
       for (const ChunkWrite& write : store)
-        if (write.key.first == load.first) queue.on_chunk_loaded(load.level, load.first, write.messages, now, effects);
+        if (write.key.first == load.first)
+          queue.on_chunk_loaded(load.priority, load.first, write.messages, now, effects);
     end_batch();
   }
 

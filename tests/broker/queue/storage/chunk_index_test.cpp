@@ -22,8 +22,8 @@ MessageRef message(bool persistent) {
   return make_message("", "", literal("\x00\x00"), "four", {.persistent = persistent});
 }
 
-ChunkWrite chunk(Level level, std::initializer_list<Position> positions) {
-  ChunkWrite write{{kQueue, level, *positions.begin()}, {}};
+ChunkWrite chunk(Priority priority, std::initializer_list<Position> positions) {
+  ChunkWrite write{{kQueue, priority, *positions.begin()}, {}};
   for (const Position position : positions) write.messages.push_back({message(true), position});
   return write;
 }
@@ -35,7 +35,7 @@ std::vector<ChunkKey> take_erased(ChunkIndex& index) {
   return keys;
 }
 
-using ChunkId = std::pair<Level, Position>;
+using ChunkId = std::pair<Priority, Position>;
 
 struct ModelChunk {
   Position last = 0;
@@ -63,29 +63,29 @@ class CheckedIndex {
 
   void compare() {
     CHECK(index_.size() == chunks_.size());
-    for (Level level = 0; level < 3; ++level)
+    for (Priority priority = 0; priority < 3; ++priority)
       for (Position position = 0; position < 130; ++position) {
         std::optional<Position> holds;
         for (const auto& [place, chunk] : chunks_)
-          if (place.first == level && chunk.remaining.contains(position)) holds = place.second;
-        CHECK(index_.find_holding(level, position) == holds);
-        const auto here = chunks_.find({level, position});
-        CHECK(index_.live_count(level, position) == (here == chunks_.end() ? 0 : here->second.remaining.size()));
-        CHECK(index_.is_stored(level, position) == (here != chunks_.end() && here->second.stored));
-        const auto after = chunks_.upper_bound({level, position});
-        const bool any = after != chunks_.end() && after->first.first == level;
-        CHECK(index_.next_first(level, position) == (any ? std::optional(after->first.second) : std::nullopt));
+          if (place.first == priority && chunk.remaining.contains(position)) holds = place.second;
+        CHECK(index_.find_holding(priority, position) == holds);
+        const auto here = chunks_.find({priority, position});
+        CHECK(index_.live_count(priority, position) == (here == chunks_.end() ? 0 : here->second.remaining.size()));
+        CHECK(index_.is_stored(priority, position) == (here != chunks_.end() && here->second.stored));
+        const auto after = chunks_.upper_bound({priority, position});
+        const bool any = after != chunks_.end() && after->first.first == priority;
+        CHECK(index_.next_first(priority, position) == (any ? std::optional(after->first.second) : std::nullopt));
       }
     std::vector<ChunkKey> keys = take_erased(index_);
     CHECK(std::multiset<ChunkKey>(keys.begin(), keys.end()) == std::exchange(erased_, {}));
   }
 
  private:
-  Level random_level() { return static_cast<Level>(rng_.below(3)); }
+  Priority random_priority() { return static_cast<Priority>(rng_.below(3)); }
 
   // Adds a chunk if there is room for one.
   void add_chunk() {
-    const Level at = random_level();
+    const Priority at = random_priority();
     const Position first = 1 + rng_.below(120);
     Position room = 128;
     for (const auto& [place, chunk] : chunks_) {
@@ -117,12 +117,12 @@ class CheckedIndex {
     return false;
   }
   void remove_message() {
-    const Level at = random_level();
+    const Priority at = random_priority();
     const Position position = rng_.below(130);
     index_.mark_removed(at, position);
     remove_in_model(at, position);
   }
-  bool remove_in_model(Level at, Position position) {
+  bool remove_in_model(Priority at, Position position) {
     for (auto chunk = chunks_.begin(); chunk != chunks_.end(); ++chunk)
       if (chunk->first.first == at && chunk->second.remaining.contains(position)) {
         remove_from_model(chunk, position);
@@ -131,7 +131,7 @@ class CheckedIndex {
     return false;
   }
   void remove_range() {
-    const Level at = random_level();
+    const Priority at = random_priority();
     const Position first = rng_.below(130), last = first + rng_.below(40);
     std::vector<Position> removed, expected;
     index_.remove_range(at, first, last, [&](Position position) { removed.push_back(position); });
@@ -140,7 +140,7 @@ class CheckedIndex {
     CHECK(removed == expected);
   }
   void mark_stored() {
-    const Level at = random_level();
+    const Priority at = random_priority();
     const Position first = rng_.below(130);
     index_.mark_stored(at, first);
     if (const auto found = chunks_.find({at, first}); found != chunks_.end()) found->second.stored = true;

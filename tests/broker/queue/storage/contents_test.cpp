@@ -28,7 +28,7 @@ TEST_CASE("a recovered queue is converted to the contents of a queue") {
   CHECK(contents.messages[3].position == 8);
   std::vector<PositionRange> live;
   append_live_positions(
-      contents.storage->chunks(), [](Level, Position) { return true; }, live);
+      contents.storage->chunks(), [](Priority, Position) { return true; }, live);
   CHECK(PositionSet::from_ranges(live).ranges() == std::vector<PositionRange>{{4, 4}, {6, 6}});
 }
 
@@ -48,14 +48,14 @@ TEST_CASE("chunks that may overlap new chunks are erased in the same job") {
   const Position first = kChunkSpanMax + 10;
   const std::vector<ChunkWrite> writes{{{QueueId(7), 1, first}, {{message("m"), first}, {message("m"), first + 5}}},
                                        {{QueueId(7), 1, first + 20}, {{message("m"), first + 20}}}};
-  const ChunkKey other_queue{QueueId(8), 1, first}, other_level{QueueId(7), 0, first};
+  const ChunkKey other_queue{QueueId(8), 1, first}, other_priority{QueueId(7), 0, first};
   const ChunkKey too_low{QueueId(7), 1, 10}, low{QueueId(7), 1, 11}, same{QueueId(7), 1, first};
   const ChunkKey within{QueueId(7), 1, first + 5}, too_high{QueueId(7), 1, first + 21};
-  std::vector<ChunkKey> waiting{other_queue, other_level, too_low, low, same, within, too_high};
+  std::vector<ChunkKey> waiting{other_queue, other_priority, too_low, low, same, within, too_high};
   std::vector<ChunkKey> erases;
   take_overlapping(waiting, writes, erases);
   CHECK(erases == std::vector{low, same, within});
-  CHECK(waiting == std::vector{other_queue, other_level, too_low, too_high});
+  CHECK(waiting == std::vector{other_queue, other_priority, too_low, too_high});
 }
 
 }  // namespace warren::broker::testing

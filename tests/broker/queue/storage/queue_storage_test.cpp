@@ -29,14 +29,14 @@ std::string take_wal_records(QueueStorage& storage) {
     if (record->tag == RecordTag::removed)
       text += "settled " + std::to_string(record->first) + "-" + std::to_string(record->last);
     if (record->tag == RecordTag::delivered)
-      text += "delivered " + std::to_string(record->level) + ":" + std::to_string(record->last);
+      text += "delivered " + std::to_string(record->priority) + ":" + std::to_string(record->last);
   }
   CHECK(reader.ok());
   return text;
 }
 
-ChunkWrite chunk(Level level, std::initializer_list<Position> positions) {
-  ChunkWrite write{{kQueue, level, *positions.begin()}, {}};
+ChunkWrite chunk(Priority priority, std::initializer_list<Position> positions) {
+  ChunkWrite write{{kQueue, priority, *positions.begin()}, {}};
   const MessageRef message = make_message("", "", literal("\x00\x00"), "", {.persistent = true});
   for (const Position position : positions) write.messages.push_back({message, position});
   return write;

@@ -34,7 +34,7 @@ std::vector<std::string> read_lines(std::string_view chunk, bool* ok = nullptr) 
     }
     line += " " + std::to_string(record->queue.value) + ":" + std::to_string(record->first) + "-" +
             std::to_string(record->last);
-    if (record->tag == RecordTag::delivered) line += " level " + std::to_string(record->level);
+    if (record->tag == RecordTag::delivered) line += " level " + std::to_string(record->priority);
     if (record->has_message()) {
       const MessageRef message = record->message.build();
       line += " " + std::string(message->body());
@@ -217,7 +217,7 @@ TEST_CASE("a dropped chunk is decoded as it was encoded, and is invalid without 
   REQUIRE(record != nullptr);
   CHECK(record->tag == RecordTag::chunk_dropped);
   CHECK(record->queue == kOne);
-  CHECK((record->level == 2 && record->first == 5 && record->last == 9));
+  CHECK((record->priority == 2 && record->first == 5 && record->last == 9));
   CHECK((walk.next() == nullptr && walk.ok()));
   std::string nowhere = bytes;
   nowhere[nowhere.size() - 2] = 0;

@@ -101,9 +101,9 @@ TEST_CASE("terms set the chain, the keys for tokens and the queries for LDAP") {
   using access::Backend;
   CHECK(settings.session.logins.chain ==
         std::vector<access::ChainEntry>{{{Backend::ldap, true}, {}}, {{Backend::oauth2}, {Backend::oauth2}}});
-  const logins::LdapRules& ldap = settings.logins.ldap.rules;
+  const auth::LdapRules& ldap = settings.logins.ldap.rules;
   CHECK(ldap.query_account.dn == "cn=reader");
-  CHECK(std::get<logins::LdapQuery::Exists>(ldap.vhost_query.form).dn_pattern == "ou=\"${vhost}\\");
+  CHECK(std::get<auth::LdapQuery::Exists>(ldap.vhost_query.form).dn_pattern == "ou=\"${vhost}\\");
   CHECK(ldap.tag_queries.size() == 1);
   CHECK(settings.logins.oauth.tokens.aliases.at("a.b") == Texts{"x", "y"});
   CHECK(settings.logins.oauth.signing_keys.at("k.1").reveal() == R"({"kty":"MAC"})");

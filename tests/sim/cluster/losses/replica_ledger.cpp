@@ -152,7 +152,7 @@ void ReplicaLedger::on_chunks_damaged(const Member& member) {
 void ReplicaLedger::on_chunk_read(NodeId node, const shard::ChunkReply& reply) {
   const auto damage = chunks_damaged_at_.find(node);
   if (!reply.error || reply.error->kind != persist::IoErrorKind::corrupt || damage == chunks_damaged_at_.end()) return;
-  const broker::ChunkKey chunk{reply.load.queue.id, reply.load.level, reply.load.first};
+  const broker::ChunkKey chunk{reply.load.queue.id, reply.load.priority, reply.load.first};
   for_each_replica_on(node, [&](Replica& replica) {
     const auto is_read = [&](const broker::StoredMessage& one) {
       return one.message && one.position == std::get<Position>(replica.place);

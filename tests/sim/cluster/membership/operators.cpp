@@ -237,7 +237,7 @@ std::string World::bring_to_anchor(Member& member) {
   if (process.was_removed) {
     wait_for(kArrivesWithin, [&] { return !member.up(); });
     process.was_removed = false;
-    // The operator does what the error says: moves the data folder away, and starts the node.
+    // The operator does what the error says: moves the data directory away, and starts the node.
     process.identity.reset();
     process.was_wiped = true;
     member.identity.kind = broker::NodeKind::disc;

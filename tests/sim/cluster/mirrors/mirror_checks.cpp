@@ -30,7 +30,9 @@ Position find_difference(const broker::QueueMessages& queue, const mirror::Mirro
 }
 
 bool has_stale_chunks(const mirror::Mirror& replica) {
-  const auto is_stale = [&](auto level, Position first, const auto&) { return replica.is_stale_chunk(level, first); };
+  const auto is_stale = [&](auto priority, Position first, const auto&) {
+    return replica.is_stale_chunk(priority, first);
+  };
   return replica.chunks()->find_from({0, 0}, is_stale).has_value();
 }
 
@@ -58,7 +60,7 @@ bool has_corrupt_chunk(const Member& member, const broker::QueueDefinition& queu
   return chunks != nullptr && std::ranges::any_of(member.storage->disk().values(), [&](const auto& entry) {
            const std::optional<broker::ChunkKey> key =
                entry.second.damaged ? shard::decode_chunk_key(entry.first.second) : std::nullopt;
-           return key && key->queue == queue.ref.id && chunks->live_count(key->level, key->first) != 0;
+           return key && key->queue == queue.ref.id && chunks->live_count(key->priority, key->first) != 0;
          });
 }
 

@@ -8,7 +8,7 @@ namespace warren::sim::multi_node {
 
 broker::PositionSet positions_of(const mirror::Mirror& replica) {
   std::vector<broker::PositionRange> ranges;
-  const auto all = [](broker::Level, Position) { return true; };
+  const auto all = [](broker::Priority, Position) { return true; };
   if (replica.chunks() != nullptr) broker::append_live_positions(*replica.chunks(), all, ranges);
   replica.for_each_in_memory([&](const broker::QueuedMessage& queued, bool) {
     ranges.push_back({queued.position, queued.position});
@@ -21,7 +21,7 @@ broker::PositionSet positions_of(const broker::RecoveredQueue& recovered) {
   const broker::QueueContents contents = broker::load_contents(recovered, kLevels, {});
   std::vector<broker::PositionRange> ranges;
   broker::append_live_positions(
-      contents.storage->chunks(), [](broker::Level, Position) { return true; }, ranges);
+      contents.storage->chunks(), [](broker::Priority, Position) { return true; }, ranges);
   for (const broker::QueuedMessage& queued : contents.messages) ranges.push_back({queued.position, queued.position});
   return broker::PositionSet::from_ranges(std::move(ranges));
 }

@@ -54,7 +54,7 @@ Result<std::vector<std::string>, std::string> QueueBackup::cut(std::size_t piece
     ends.merge(shard::written_files(storage.wal(index)));
     windows_[index].cut_lsn = storage.wal(index).next_lsn();
   }
-  persist::CutFolder wals(storage.wal_folder(), std::move(ends));
+  persist::CutDirectory wals(storage.wal_directory(), std::move(ends));
   auto read = shard::read_cut(wals, storage.store(), windows_, {&wanted_, 1});
   if (!read) return read.error().message;
   if (!read->missing.empty()) return read->missing.front().reason;

@@ -1,4 +1,4 @@
-// The mix `swarm`: its operators, its faults, and the checks after them. README.md in this folder has an overview.
+// The mix `swarm`: its operators, its faults, and the checks after them. README.md in this directory has an overview.
 #pragma once
 
 #include <deque>

@@ -27,8 +27,8 @@ std::uint64_t choose_offset(const std::string& bytes, Rng& rng) {
 }  // namespace
 
 std::string damage_files(Disk& disk, Rng& rng) {
-  if (disk.folders().empty()) return {};
-  auto& files = disk.mutable_folders().begin()->second.present;
+  if (disk.directories().empty()) return {};
+  auto& files = disk.mutable_directories().begin()->second.present;
   if (files.empty()) return {};
   const auto chosen = std::next(files.begin(), static_cast<std::ptrdiff_t>(rng.below(files.size())));
   const std::string name = chosen->first;

@@ -11,7 +11,7 @@ namespace warren::sim {
 Disk::Disk(const Disk& other)
     : rng_(other.rng_),
       settings_(other.settings_),
-      folders_(other.folders_),
+      directories_(other.directories_),
       values_(other.values_),
       generation_(other.generation_),
       operations_(other.operations_),
@@ -19,21 +19,21 @@ Disk::Disk(const Disk& other)
       flips_(other.flips_),
       counting_(other.counting_),
       crashed_(other.crashed_) {
-  for (auto& [name, files] : folders_) {
+  for (auto& [name, files] : directories_) {
     for (auto& [file_name, file] : files.present) file = std::make_shared<SectorFile>(*file);
     for (auto& [file_name, file] : files.removed) file = std::make_shared<SectorFile>(*file);
   }
 }
 
-std::unique_ptr<persist::Folder> Disk::folder(std::string_view name) {
-  return std::make_unique<SimFolder>(*this, folders_[std::string(name)]);
+std::unique_ptr<persist::Directory> Disk::directory(std::string_view name) {
+  return std::make_unique<SimDirectory>(*this, directories_[std::string(name)]);
 }
 
 std::unique_ptr<persist::Store> Disk::store() { return std::make_unique<SimStore>(*this); }
 
 std::uint64_t Disk::used_bytes() const {
   std::uint64_t bytes = 0;
-  for (const auto& [name, files] : folders_)
+  for (const auto& [name, files] : directories_)
     for (const auto& [file_name, file] : files.present) bytes += file->size();
   for (const auto& [key, value] : values_) bytes += key.second.size() + value.bytes.size();
   return bytes;
@@ -63,7 +63,7 @@ void Disk::crash(CrashKind kind) {
   ++generation_;
   crashed_ = false;
   counting_ = false;
-  for (auto& [name, files] : folders_) {
+  for (auto& [name, files] : directories_) {
     if (kind == CrashKind::power)
       for (auto& [file_name, file] : files.removed)
         if (rng_.one_in(2)) files.present.try_emplace(file_name, std::move(file));
@@ -74,21 +74,21 @@ void Disk::crash(CrashKind kind) {
 }
 
 void Disk::write_back() {
-  for (auto& [name, files] : folders_)
+  for (auto& [name, files] : directories_)
     for (auto& [file_name, file] : files.present) file->sync();
 }
 
 void Disk::restore(const Disk& snapshot) {
   Disk copy(snapshot);
-  for (auto& [name, files] : folders_) files = std::move(copy.folders_[name]);
+  for (auto& [name, files] : directories_) files = std::move(copy.directories_[name]);
   values_ = std::move(copy.values_);
   crash(CrashKind::power);
 }
 
 bool Disk::flip() {
   std::vector<SectorFile*> files;
-  for (const auto& [name, folder] : folders_)
-    for (const auto& [file_name, file] : folder.present)
+  for (const auto& [name, directory] : directories_)
+    for (const auto& [file_name, file] : directory.present)
       if (file->size() != 0) files.push_back(file.get());
   std::vector<SimValue*> bodies;  // the store has all other values twice
   for (auto& [name, value] : values_)

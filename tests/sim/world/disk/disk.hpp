@@ -1,4 +1,4 @@
-// The simulated disk of one node: folders, the store, free space and faults. Deterministic for a seed.
+// The simulated disk of one node: directories, the store, free space and faults. Deterministic for a seed.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@
 
 namespace warren::sim {
 
-// The files of a folder. Handles share them: a removed file exists until its last handle is closed.
+// The files of a directory. Handles share them: a removed file exists until its last handle is closed.
 struct SimFiles {
   std::map<std::string, std::shared_ptr<SectorFile>, std::less<>> present;
   std::vector<std::pair<std::string, std::shared_ptr<SectorFile>>> removed;  // a power loss may bring them back
@@ -37,9 +37,9 @@ class Disk {
 
   // ---- for the node ----
 
-  // Creates the folder if it does not exist. Requires: the disk outlives it. After a crash all its operations fail.
-  std::unique_ptr<persist::Folder> folder(std::string_view name);
-  // See folder().
+  // Creates the directory if it does not exist. Requires: the disk outlives it. After a crash all its operations fail.
+  std::unique_ptr<persist::Directory> directory(std::string_view name);
+  // See directory().
   std::unique_ptr<persist::Store> store();
   std::uint64_t used_bytes() const;
   std::uint64_t free_bytes() const;
@@ -67,9 +67,9 @@ class Disk {
   // Replaces the contents with those of another disk. Requires: no process runs.
   void restore(const Disk& snapshot);
   const SimValues& values() const { return values_; }
-  const std::map<std::string, SimFiles, std::less<>>& folders() const { return folders_; }
+  const std::map<std::string, SimFiles, std::less<>>& directories() const { return directories_; }
 
-  // ---- for its folders, files and store ----
+  // ---- for its directories, files and store ----
 
   enum class Fault : std::uint8_t { none, error, interrupted };
   std::uint64_t generation() const { return generation_; }
@@ -82,12 +82,12 @@ class Disk {
   }
   Rng& rng() { return rng_; }
   SimValues& mutable_values() { return values_; }
-  std::map<std::string, SimFiles, std::less<>>& mutable_folders() { return folders_; }
+  std::map<std::string, SimFiles, std::less<>>& mutable_directories() { return directories_; }
 
  private:
   Rng rng_;
   DiskSettings settings_;
-  std::map<std::string, SimFiles, std::less<>> folders_;
+  std::map<std::string, SimFiles, std::less<>> directories_;
   SimValues values_;
   std::uint64_t generation_ = 0;
   std::uint64_t operations_ = 0;

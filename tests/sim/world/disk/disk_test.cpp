@@ -22,16 +22,16 @@ persist::StoreBatch batch_of(std::string key, std::string_view value) {
 // Runs one operation of each kind. Returns how many of them succeeded.
 int work(Disk& disk) {
   int done = 0;
-  const auto folder = disk.folder("f");
-  auto file = folder->create("a", 2048);
+  const auto directory = disk.directory("f");
+  auto file = directory->create("a", 2048);
   done += file.ok();
   if (file) {
     done += (*file)->write(0, "abc").ok();
     done += (*file)->sync().ok();
   }
-  done += folder->rename("a", "b").ok();
+  done += directory->rename("a", "b").ok();
   done += disk.store()->commit(batch_of("k", "v")).ok();
-  done += folder->remove("b").ok();
+  done += directory->remove("b").ok();
   return done;
 }
 
@@ -45,7 +45,7 @@ TEST_CASE("the countdown interrupts one operation, and all later ones fail") {
     CHECK(work(disk) == static_cast<int>(steps));
     CHECK(disk.crashed());
     CHECK(!disk.store()->commit(batch_of("k", "v")).ok());
-    CHECK(!disk.folder("f")->list().ok());
+    CHECK(!disk.directory("f")->list().ok());
     ByteBuffer value;
     const auto got = disk.store()->get(StoreTable::bodies, "k", value);
     REQUIRE(!got.ok());
@@ -62,28 +62,28 @@ TEST_CASE("the countdown interrupts one operation, and all later ones fail") {
 
 TEST_CASE("handles from before a crash fail") {
   Disk disk(1, {});
-  const auto folder = disk.folder("f");
+  const auto directory = disk.directory("f");
   const auto store = disk.store();
-  auto file = folder->create("a", 10);
+  auto file = directory->create("a", 10);
   REQUIRE(file.ok());
   disk.crash(CrashKind::process);
   CHECK(!(*file)->write(0, "x").ok());
   CHECK(!(*file)->sync().ok());
-  CHECK(!folder->list().ok());
+  CHECK(!directory->list().ok());
   CHECK(!store->commit(batch_of("k", "v")).ok());
-  CHECK(disk.folder("f")->open("a").ok());
+  CHECK(disk.directory("f")->open("a").ok());
 }
 
 TEST_CASE("a full disk rejects writes that need more space, until there is some") {
   Disk disk(1, {.capacity_bytes = 3000});
-  const auto folder = disk.folder("f");
+  const auto directory = disk.directory("f");
   const auto store = disk.store();
-  auto file = folder->create("a", 2900);
+  auto file = directory->create("a", 2900);
   REQUIRE(file.ok());
-  const auto other = folder->create("b", 101);
+  const auto other = directory->create("b", 101);
   REQUIRE(!other.ok());
   CHECK(other.error().kind == persist::IoErrorKind::no_space);
-  CHECK(folder->list().value().size() == 1);
+  CHECK(directory->list().value().size() == 1);
   CHECK((*file)->write(0, std::string(2900, 'x')).ok());
   CHECK(!(*file)->write(2900, std::string(101, 'x')).ok());
   const auto commit = store->commit(batch_of("k", std::string(100, 'v')));
@@ -92,14 +92,14 @@ TEST_CASE("a full disk rejects writes that need more space, until there is some"
   CHECK(store->commit(batch_of("k", "v")).ok());
   CHECK(disk.used_bytes() == 2902);
   disk.set({});
-  CHECK(folder->create("b", 101).ok());
+  CHECK(directory->create("b", 101).ok());
 }
 
 TEST_CASE("operations fail at the configured rate") {
   Disk disk(1, {.write_error_each = 4, .sync_error_each = 4, .commit_error_each = 4, .read_error_each = 4});
   disk.set({});
-  const auto folder = disk.folder("f");
-  auto file = folder->create("a", 4096);
+  const auto directory = disk.directory("f");
+  auto file = directory->create("a", 4096);
   REQUIRE(file.ok());
   disk.set({.write_error_each = 4, .sync_error_each = 4, .commit_error_each = 4, .read_error_each = 4});
   int writes = 0;
@@ -124,8 +124,8 @@ TEST_CASE("the same seed gives the same faults") {
   const auto run = [](std::uint64_t seed) {
     Disk disk(seed, {.write_error_each = 3});
     std::string story;
-    const auto folder = disk.folder("f");
-    for (int i = 0; i < 40; ++i) story += folder->create("f" + std::to_string(i), 600).ok() ? 'y' : 'n';
+    const auto directory = disk.directory("f");
+    for (int i = 0; i < 40; ++i) story += directory->create("f" + std::to_string(i), 600).ok() ? 'y' : 'n';
     disk.crash(CrashKind::power);
     return story;
   };
@@ -139,14 +139,14 @@ TEST_CASE("a bit flips in a file or in the store, and flips are counted") {
   for (std::uint64_t seed = 1; seed <= kDiskSeeds; ++seed) {
     Disk disk(seed, {});
     CHECK(!disk.flip());
-    REQUIRE(disk.folder("f")->create("a", 100).ok());
+    REQUIRE(disk.directory("f")->create("a", 100).ok());
     REQUIRE(disk.store()->commit(batch_of("k", "v")).ok());
     CHECK(disk.flip());
     CHECK(disk.flips() == 1);
     const bool damaged = disk.values().begin()->second.damaged;
     in_store |= damaged;
     in_file |= !damaged;
-    CHECK(damaged == (disk.folders().begin()->second.present.begin()->second->platter() == std::string(100, '\0')));
+    CHECK(damaged == (disk.directories().begin()->second.present.begin()->second->platter() == std::string(100, '\0')));
   }
   CHECK(in_file);
   CHECK(in_store);

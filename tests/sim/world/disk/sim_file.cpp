@@ -62,20 +62,20 @@ Result<std::uint64_t, IoError> SimFile::read(std::uint64_t offset, char* to, std
   return content_->read(offset, to, bytes);
 }
 
-// ---- folders ----
+// ---- directories ----
 
-std::unique_ptr<persist::File> SimFolder::handle(std::string_view name, std::shared_ptr<SectorFile> content) {
+std::unique_ptr<persist::File> SimDirectory::handle(std::string_view name, std::shared_ptr<SectorFile> content) {
   return std::make_unique<SimFile>(disk_, std::string(name), std::move(content));
 }
 
-Result<std::unique_ptr<persist::File>, IoError> SimFolder::open(std::string_view name) {
+Result<std::unique_ptr<persist::File>, IoError> SimDirectory::open(std::string_view name) {
   if (!disk_.alive(generation_)) return crashed_error("open");
   const auto found = files_.present.find(name);
   if (found == files_.present.end()) return missing("open", name);
   return handle(name, found->second);
 }
 
-Result<std::unique_ptr<persist::File>, IoError> SimFolder::create(std::string_view name, std::uint64_t bytes) {
+Result<std::unique_ptr<persist::File>, IoError> SimDirectory::create(std::string_view name, std::uint64_t bytes) {
   if (!disk_.alive(generation_)) return crashed_error("create");
   const Disk::Fault fault = disk_.next_fault(disk_.settings().write_error_each);
   if (fault == Disk::Fault::error) return failed("create", name);
@@ -91,14 +91,14 @@ Result<std::unique_ptr<persist::File>, IoError> SimFolder::create(std::string_vi
   return handle(name, files_.present.emplace(name, std::make_shared<SectorFile>(bytes)).first->second);
 }
 
-void SimFolder::move(std::string_view from, std::string_view to) {
+void SimDirectory::move(std::string_view from, std::string_view to) {
   std::shared_ptr<SectorFile> content = files_.present.find(from)->second;
   files_.present.erase(files_.present.find(from));
   files_.present.insert_or_assign(std::string(to), std::move(content));
   files_.removed.clear();
 }
 
-IoResult SimFolder::rename(std::string_view from, std::string_view to) {
+IoResult SimDirectory::rename(std::string_view from, std::string_view to) {
   if (!disk_.alive(generation_)) return crashed_error("rename");
   const Disk::Fault fault = disk_.next_fault(disk_.settings().write_error_each);
   if (fault == Disk::Fault::error) return failed("rename", from);
@@ -108,7 +108,7 @@ IoResult SimFolder::rename(std::string_view from, std::string_view to) {
   return Done{};
 }
 
-IoResult SimFolder::remove(std::string_view name) {
+IoResult SimDirectory::remove(std::string_view name) {
   if (!disk_.alive(generation_)) return crashed_error("remove");
   const Disk::Fault fault = disk_.next_fault(disk_.settings().write_error_each);
   if (fault == Disk::Fault::error) return failed("remove", name);
@@ -122,7 +122,7 @@ IoResult SimFolder::remove(std::string_view name) {
   return Done{};
 }
 
-Result<std::vector<std::string>, IoError> SimFolder::list() {
+Result<std::vector<std::string>, IoError> SimDirectory::list() {
   if (!disk_.alive(generation_)) return crashed_error("list");
   std::vector<std::string> names;
   for (const auto& [name, file] : files_.present) names.push_back(name);

@@ -1,4 +1,4 @@
-// Folders and files of a simulated disk.
+// Directories and files of a simulated disk.
 #pragma once
 
 #include <cstdint>
@@ -27,9 +27,9 @@ class SimFile final : public persist::File {
   std::shared_ptr<SectorFile> content_;
 };
 
-class SimFolder final : public persist::Folder {
+class SimDirectory final : public persist::Directory {
  public:
-  SimFolder(Disk& disk, SimFiles& files) : disk_(disk), generation_(disk.generation()), files_(files) {}
+  SimDirectory(Disk& disk, SimFiles& files) : disk_(disk), generation_(disk.generation()), files_(files) {}
 
   Result<std::unique_ptr<persist::File>, persist::IoError> open(std::string_view name) override;
   Result<std::unique_ptr<persist::File>, persist::IoError> create(std::string_view name, std::uint64_t bytes) override;

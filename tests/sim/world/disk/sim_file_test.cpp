@@ -19,12 +19,12 @@ std::string content(persist::File& file) {
 }
 
 std::string content(Disk& disk, std::string_view name) {
-  auto file = disk.folder("f")->open(name);
+  auto file = disk.directory("f")->open(name);
   REQUIRE(file.ok());
   return content(**file);
 }
 
-bool has(Disk& disk, std::string_view name) { return disk.folder("f")->open(name).ok(); }
+bool has(Disk& disk, std::string_view name) { return disk.directory("f")->open(name).ok(); }
 
 }  // namespace
 
@@ -32,7 +32,7 @@ TEST_CASE("a new file has its size, contains zeros, and survives every crash") {
   for (const CrashKind kind : {CrashKind::process, CrashKind::power})
     for (std::uint64_t seed = 1; seed <= kFileSeeds; ++seed) {
       Disk disk(seed, {});
-      REQUIRE(disk.folder("f")->create("a", 1000).ok());
+      REQUIRE(disk.directory("f")->create("a", 1000).ok());
       disk.crash(kind);
       CHECK(content(disk, "a") == std::string(1000, '\0'));
     }
@@ -40,19 +40,19 @@ TEST_CASE("a new file has its size, contains zeros, and survives every crash") {
 
 TEST_CASE("a file is not created twice, and a missing file is not opened") {
   Disk disk(1, {});
-  const auto folder = disk.folder("f");
-  REQUIRE(folder->create("a", 10).ok());
-  CHECK(!folder->create("a", 20).ok());
-  CHECK(!folder->open("b").ok());
-  CHECK(!folder->rename("b", "c").ok());
-  CHECK(!folder->remove("b").ok());
+  const auto directory = disk.directory("f");
+  REQUIRE(directory->create("a", 10).ok());
+  CHECK(!directory->create("a", 20).ok());
+  CHECK(!directory->open("b").ok());
+  CHECK(!directory->rename("b", "c").ok());
+  CHECK(!directory->remove("b").ok());
   CHECK(content(disk, "a").size() == 10);
 }
 
 TEST_CASE("synced data survives a power loss, whatever was written next to it") {
   for (std::uint64_t seed = 1; seed <= kFileSeeds; ++seed) {
     Disk disk(seed, {});
-    auto file = disk.folder("f")->create("a", 4096);
+    auto file = disk.directory("f")->create("a", 4096);
     REQUIRE(file.ok());
     REQUIRE((*file)->write(0, std::string(1000, 's')).ok());
     REQUIRE((*file)->sync().ok());
@@ -65,27 +65,27 @@ TEST_CASE("synced data survives a power loss, whatever was written next to it") 
 TEST_CASE("a rename replaces its target and is durable at once") {
   for (std::uint64_t seed = 1; seed <= kFileSeeds; ++seed) {
     Disk disk(seed, {});
-    const auto folder = disk.folder("f");
-    REQUIRE(folder->create("a", 10).ok());
-    REQUIRE(folder->create("b", 20).ok());
-    REQUIRE(folder->rename("a", "b").ok());
+    const auto directory = disk.directory("f");
+    REQUIRE(directory->create("a", 10).ok());
+    REQUIRE(directory->create("b", 20).ok());
+    REQUIRE(directory->rename("a", "b").ok());
     disk.crash(CrashKind::power);
     CHECK(!has(disk, "a"));
     CHECK(content(disk, "b").size() == 10);
   }
 }
 
-TEST_CASE("a removed file may come back after power loss until the folder changes durably") {
+TEST_CASE("a removed file may come back after power loss until the directory changes durably") {
   bool back = false;
   bool gone = false;
   for (std::uint64_t seed = 1; seed <= kFileSeeds; ++seed) {
     Disk disk(seed, {});
-    auto folder = disk.folder("f");
-    REQUIRE(folder->create("a", 10).ok());
-    REQUIRE(folder->create("b", 10).ok());
-    REQUIRE(folder->remove("a").ok());
-    REQUIRE(folder->create("c", 10).ok());
-    REQUIRE(folder->remove("b").ok());
+    auto directory = disk.directory("f");
+    REQUIRE(directory->create("a", 10).ok());
+    REQUIRE(directory->create("b", 10).ok());
+    REQUIRE(directory->remove("a").ok());
+    REQUIRE(directory->create("c", 10).ok());
+    REQUIRE(directory->remove("b").ok());
     disk.crash(CrashKind::power);
     CHECK(!has(disk, "a"));
     CHECK(has(disk, "c"));
@@ -97,8 +97,8 @@ TEST_CASE("a removed file may come back after power loss until the folder change
 
 TEST_CASE("a removed file stays removed after a process crash") {
   Disk disk(1, {});
-  REQUIRE(disk.folder("f")->create("a", 10).ok());
-  REQUIRE(disk.folder("f")->remove("a").ok());
+  REQUIRE(disk.directory("f")->create("a", 10).ok());
+  REQUIRE(disk.directory("f")->remove("a").ok());
   disk.crash(CrashKind::process);
   disk.crash(CrashKind::power);
   CHECK(!has(disk, "a"));
@@ -108,7 +108,7 @@ TEST_CASE("a failed write changes an unknown part of its range, and nothing else
   bool part = false;
   for (std::uint64_t seed = 1; seed <= kFileSeeds; ++seed) {
     Disk disk(seed, {});
-    auto file = disk.folder("f")->create("a", 30);
+    auto file = disk.directory("f")->create("a", 30);
     REQUIRE(file.ok());
     disk.set({.write_error_each = 1});
     CHECK(!(*file)->write(10, "xxxxxxxxxx").ok());
@@ -124,7 +124,7 @@ TEST_CASE("after a failed sync, a later successful one does not make the data du
   bool lost = false;
   for (std::uint64_t seed = 1; seed <= kFileSeeds; ++seed) {
     Disk disk(seed, {});
-    auto file = disk.folder("f")->create("a", 2048);
+    auto file = disk.directory("f")->create("a", 2048);
     REQUIRE(file.ok());
     REQUIRE((*file)->write(0, std::string(2048, 'x')).ok());
     disk.set({.sync_error_each = 1});
@@ -143,7 +143,7 @@ TEST_CASE("an interrupted create leaves no file, or one of at most the requested
   for (std::uint64_t seed = 1; seed <= kFileSeeds; ++seed) {
     Disk disk(seed, {});
     disk.crash_after_operations(0);
-    CHECK(!disk.folder("f")->create("a", 1000).ok());
+    CHECK(!disk.directory("f")->create("a", 1000).ok());
     disk.crash(CrashKind::process);
     if (has(disk, "a")) CHECK(content(disk, "a").size() <= 1000);
     (has(disk, "a") ? some : none) = true;
@@ -154,15 +154,15 @@ TEST_CASE("an interrupted create leaves no file, or one of at most the requested
 
 TEST_CASE("a failed create leaves no file") {
   Disk disk(1, {.write_error_each = 1});
-  CHECK(!disk.folder("f")->create("a", 1000).ok());
-  CHECK(disk.folder("f")->list().value().empty());
+  CHECK(!disk.directory("f")->create("a", 1000).ok());
+  CHECK(disk.directory("f")->list().value().empty());
 }
 
 TEST_CASE("names are listed in order") {
   Disk disk(1, {});
-  const auto folder = disk.folder("f");
-  for (const char* name : {"c", "a", "b"}) REQUIRE(folder->create(name, 1).ok());
-  CHECK(folder->list().value() == std::vector<std::string>{"a", "b", "c"});
+  const auto directory = disk.directory("f");
+  for (const char* name : {"c", "a", "b"}) REQUIRE(directory->create(name, 1).ok());
+  CHECK(directory->list().value() == std::vector<std::string>{"a", "b", "c"});
 }
 
 }  // namespace warren::sim_file_test

@@ -31,10 +31,10 @@ TEST_CASE("a node of another machine is reached through a node of this one") {
     if (request.node == "far@h") return answer(JsonValue("from far@h"));
     answer(manage::AdminError{"no route", manage::kUnavailable, manage::kNotForwarded, {}});
   });
-  auto result = SocketNodeClient("far@h", {node.folder()}).send_request({"ping", {}}, 20'000);
+  auto result = SocketNodeClient("far@h", {node.directory()}).send_request({"ping", {}}, 20'000);
   REQUIRE(result.ok());
   CHECK(**result == JsonValue("from far@h"));
-  result = SocketNodeClient("lost@h", {node.folder()}).send_request({"ping", {}}, 20'000);
+  result = SocketNodeClient("lost@h", {node.directory()}).send_request({"ping", {}}, 20'000);
   REQUIRE_FALSE(result.ok());
   CHECK(result.error().kind == ConnectError::Kind::unreachable);
   CHECK(result.error().why.find(" * node a@h on this machine: no route\n") != std::string::npos);
@@ -42,20 +42,20 @@ TEST_CASE("a node of another machine is reached through a node of this one") {
 
 TEST_CASE("the client waits for a running node without a socket") {
   RunningSocket node([](manage::OperationRequest, ResultHandler) {});
-  std::ofstream(manage::pid_path(node.folder(), "b@h")) << ::getpid();
-  SocketNodeClient node_client("b@h", {node.folder()});
+  std::ofstream(manage::pid_path(node.directory(), "b@h")) << ::getpid();
+  SocketNodeClient node_client("b@h", {node.directory()});
   const std::int64_t began_ms = node_client.now_ms();
   auto result = node_client.send_request({"ping", {}}, 250);
   REQUIRE_FALSE(result.ok());
   CHECK(result.error().kind == ConnectError::Kind::timed_out);
   CHECK(node_client.now_ms() - began_ms >= 250);
-  ::unlink(manage::pid_path(node.folder(), "b@h").c_str());
+  ::unlink(manage::pid_path(node.directory(), "b@h").c_str());
 }
 
 TEST_CASE("the request is sent again to a node that replaces its socket before it reads it") {
   RunningSocket node([](manage::OperationRequest, ResultHandler) {});
-  std::ofstream(manage::pid_path(node.folder(), "b@h")) << ::getpid();
-  const std::string path = manage::socket_path(node.folder(), "b@h");
+  std::ofstream(manage::pid_path(node.directory(), "b@h")) << ::getpid();
+  const std::string path = manage::socket_path(node.directory(), "b@h");
   const int listener = ::socket(AF_UNIX, SOCK_STREAM, 0);
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
@@ -70,12 +70,12 @@ TEST_CASE("the request is sent again to a node that replaces its socket before i
     ::unlink(path.c_str());
     ::close(client);
   });
-  SocketNodeClient node_client("b@h", {node.folder()});
+  SocketNodeClient node_client("b@h", {node.directory()});
   auto result = node_client.send_request({"ping", {}}, 250);
   replacing.join();
   REQUIRE_FALSE(result.ok());
   CHECK(result.error().kind == ConnectError::Kind::timed_out);
-  ::unlink(manage::pid_path(node.folder(), "b@h").c_str());
+  ::unlink(manage::pid_path(node.directory(), "b@h").c_str());
 }
 
 TEST_CASE("a long response arrives completely") {

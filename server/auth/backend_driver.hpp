@@ -1,0 +1,37 @@
+// The interface of an external backend, for the thread for logins.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string_view>
+
+#include "auth/backend_queue.hpp"
+#include "base/exception_guard.hpp"
+#include "server/log.hpp"
+
+namespace warren::server {
+
+// Lives on that thread.
+class BackendDriver {
+ public:
+  using ReplyHandler = std::function<void(access::BackendReply)>;
+
+  virtual ~BackendDriver() = default;
+
+  virtual auth::BackendQueue::Limits queue_limits() const = 0;
+  // Returns the reply if it needs no I/O. Such a request does not wait behind others.
+  virtual std::optional<access::BackendReply> answer_at_once(const access::BackendRequest&) { return std::nullopt; }
+  // Calls `done` once on the same thread, after this call and within the timeout.
+  virtual void ask(auth::BackendQueue::JobPtr job, ReplyHandler done) = 0;
+};
+
+// Logs an exception that was thrown while a driver worked on a request, and returns the reply that fails the request.
+inline access::BackendReply reply_after_exception(std::string_view description) {
+  log(closed_after_exception("request to an authentication backend", description));
+  return access::BackendReply::failure("internal error");
+}
+
+// Lookups of a backend's host have their own line (Lookup::start), which no vhost can have.
+inline const std::string kBackendLookups{"\0backends", 9};
+
+}  // namespace warren::server

@@ -1,0 +1,57 @@
+// A TCP connection, in plain text or over TLS, for a library that expects its calls to block.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "server/auth/backend_tls.hpp"
+
+namespace warren::server {
+
+// No call blocks beyond the deadline, or after the stop. After the first failure every call fails.
+class BlockingStream {
+ public:
+  // `stop`: a descriptor that becomes readable when all calls must end. Requires: it outlives this.
+  explicit BlockingStream(int stop) : stop_(stop) {}
+  ~BlockingStream();
+  BlockingStream(const BlockingStream&) = delete;
+  BlockingStream& operator=(const BlockingStream&) = delete;
+
+  // For the following calls together.
+  void set_limits(Instant deadline, std::size_t input_bytes_max);
+
+  // Call it once, before the other ones. Each returns false or none after a failure.
+  bool connect(const std::string& host, std::uint16_t port);
+  bool start_tls(BackendTls& tls, const std::string& host);
+  // Both transfer at least one byte.
+  std::optional<std::size_t> read(std::span<char> to);
+  std::optional<std::size_t> write(std::string_view bytes);
+
+  int socket() const { return socket_; }
+  // Empty: there was none.
+  const std::string& failure() const { return failure_; }
+
+ private:
+  using Error = boost::system::error_code;
+
+  // Repeats `attempt` while it sets would_block. `for_output`: it then waits for a writable socket.
+  template <class Attempt>
+  std::optional<std::size_t> transfer(bool for_output, const Attempt& attempt);
+  // Returns false at the time, or after the stop.
+  bool wait(bool for_output, Instant until) const;
+  bool fail(std::string why);
+
+  const int stop_;
+  int socket_ = -1;
+  std::unique_ptr<TlsSession> tls_;  // null: plain text
+  Instant deadline_ = 0;
+  std::size_t input_bytes_left_ = 0;
+  std::string failure_;
+};
+
+}  // namespace warren::server

@@ -1,0 +1,38 @@
+// Downloads and keeps the metadata of an OpenID provider.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "auth/oauth/provider.hpp"
+#include "server/auth/http_client.hpp"
+
+namespace warren::server {
+
+// While the provider is down, the last metadata serves. Requires: the client outlives it.
+class Discovery {
+ public:
+  using Found = Result<auth::ProviderMetadata, std::string>;
+
+  // Requires: auth::is_http_url().
+  Discovery(HttpClient& client, std::string url) : client_(client), url_(std::move(url)) {}
+
+  // Calls `done` once: at once if the metadata is recent, and otherwise after a download, which all callers share.
+  void get(std::function<void(const Found&)> done);
+
+ private:
+  void on_download(const Result<HttpClient::Response, std::string>& response);
+
+  HttpClient& client_;
+  const std::string url_;
+  std::optional<auth::ProviderMetadata> metadata_;
+  Instant downloaded_at_ = 0;
+  std::vector<std::function<void(const Found&)>> waiting_;  // not empty during a download
+};
+
+// Returns the body of a response with status 200, or else why there is none.
+Result<std::string_view, std::string> document_in(const Result<HttpClient::Response, std::string>& response);
+
+}  // namespace warren::server

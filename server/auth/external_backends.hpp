@@ -1,0 +1,77 @@
+// The thread for logins: it asks the external backends, so that no shard waits for one.
+#pragma once
+
+#include <array>
+#include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <thread>
+#include <vector>
+
+#include "auth/answer_cache.hpp"
+#include "broker/access/login.hpp"
+#include "manage/protocol/status.hpp"
+#include "server/auth/backend_driver.hpp"
+#include "server/auth/sign_on.hpp"
+
+namespace warren::server {
+
+// Its public functions are callable from any thread. Handlers run on its own one, unless this object is destroyed
+// before.
+class ExternalBackends {
+ public:
+  // Needs no backend to be up, and sends nothing before start(). Throws std::runtime_error if a file or a library
+  // cannot be used.
+  ExternalBackends(LoginSettings settings, const access::LoginRules& rules);
+  ~ExternalBackends();
+
+  void start();
+  // Requires: the rules use the backend of the request.
+  void ask(access::BackendRequest request, auth::Asker asker);
+  // Requires: single sign-on is enabled.
+  void sign_on(SignOnRequest request, SignOnHandler done);
+  std::vector<manage::BackendStatus> status() const;
+
+ private:
+  struct Lane {
+    Lane(std::unique_ptr<BackendDriver> own, boost::asio::io_context& context)
+        : driver(std::move(own)), queue(driver->queue_limits()), timer(context) {}
+
+    const std::unique_ptr<BackendDriver> driver;
+    auth::BackendQueue queue;
+    boost::asio::steady_timer timer;
+    Instant timer_at = kNever;
+    manage::BackendStatus status;  // only the own thread changes it, under the mutex
+    // The request of status.last_error: what it has asked about, or none for a login, and when it has failed.
+    std::optional<access::Resource> failed_resource;
+    Instant failed_at = 0;
+    bool is_unresponsive = false;  // its last request has failed after a long wait
+  };
+
+  void add_lane(access::Backend backend, std::unique_ptr<BackendDriver> driver);
+  Lane& lane_of(access::Backend backend) { return *lanes_[static_cast<std::size_t>(backend)]; }
+  void route(access::BackendRequest request, auth::Asker asker);
+  // Starts jobs, and sets the timer.
+  void advance(Lane& lane);
+  void on_job_done(Lane& lane, auth::BackendQueue::Job& job, access::BackendReply reply, Instant started);
+  void count(Lane& lane, const access::BackendReply& reply, Instant time_ms);
+  void update_health(Lane& lane, const access::BackendRequest& request, const access::BackendReply& reply, Instant now);
+  // Logs a change. An empty error: the backend has answered.
+  void set_last_error(Lane& lane, const std::string& error);
+
+  const LoginSettings settings_;
+  boost::asio::io_context context_{1};
+  boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_{context_.get_executor()};
+  const Secret request_key_;  // see auth::key_of()
+  auth::AnswerCache cache_;
+  std::optional<HttpClient> provider_client_;  // none: no tokens are accepted
+  std::optional<SignOn> sign_on_;
+  std::array<std::optional<Lane>, access::kBackends> lanes_;  // none: the backend is not in use
+  mutable std::mutex mutex_;
+  std::thread thread_;
+};
+
+}  // namespace warren::server

@@ -1,0 +1,66 @@
+// Requests to the HTTP service and to the provider of tokens.
+#pragma once
+
+#include <boost/asio/io_context.hpp>
+#include <cstddef>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "base/result.hpp"
+#include "base/secret.hpp"
+#include "server/auth/backend_tls.hpp"
+
+namespace warren::server {
+
+class HttpStream;
+
+// Keeps connections for later requests. Follows no redirects, and uses no proxy. Lives on the context's thread.
+// Requires: the context outlives it, and its loop has ended before this is destroyed.
+class HttpClient {
+ public:
+  struct Limits {
+    Instant timeout_ms = kBackendTimeout_ms;  // for all steps of a request
+    Instant connection_timeout_ms = kBackendTimeout_ms;
+    std::size_t body_bytes = 0;  // of a response
+  };
+  struct Response {
+    unsigned status = 0;
+    std::string body;
+  };
+  // The error says why there is no response, and has neither the query nor the login of the URL.
+  using ResponseHandler = std::function<void(Result<Response, std::string>)>;
+  static constexpr std::size_t kIdleConnectionsMax = 64;
+
+  // `tls_section`: see BackendTls, which may throw.
+  HttpClient(boost::asio::io_context& context, Limits limits, BackendTlsSettings tls, std::string tls_section);
+  ~HttpClient();
+
+  // Sends a GET, or a POST if there is a form. Calls `done` once, after this call. A login in the URL becomes the
+  // header Authorization. `page_origin`: for the header Origin; empty: none. Requires: auth::is_http_url().
+  void send(const Secret& url, const std::optional<Secret>& form, ResponseHandler done,
+            std::string_view page_origin = {});
+
+ private:
+  class Exchange;
+  struct IdleConnection {
+    std::string origin;  // scheme, host and port
+    std::unique_ptr<HttpStream> stream;
+    Instant since;
+  };
+
+  // Null: there is none.
+  std::unique_ptr<HttpStream> take_idle(const std::string& origin);
+  void keep_idle(const std::string& origin, std::unique_ptr<HttpStream> stream);
+
+  boost::asio::io_context& context_;
+  const Limits limits_;
+  BackendTls tls_;
+  std::deque<IdleConnection> idle_;  // the oldest first
+  std::set<std::shared_ptr<Exchange>> running_;
+};
+
+}  // namespace warren::server

@@ -1,6 +1,0 @@
-logins_tests = files(
-  'backend_queue_test.cpp',
-  'http_service_test.cpp',
-  'ldap/conversation_test.cpp',
-  'oauth/token_test.cpp',
-)
