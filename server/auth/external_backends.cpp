@@ -36,12 +36,12 @@ ExternalBackends::ExternalBackends(LoginSettings settings, const access::LoginRu
   if (rules.uses(Backend::oauth2)) {
     provider_client_.emplace(context_, HttpClient::Limits{.body_bytes = kProviderDocumentBytesMax}, settings_.oauth.tls,
                              "auth_oauth2.https");
-    const auto on_download = [this](const std::string& error) { set_last_error(lane_of(Backend::oauth2), error); };
-    add_lane(Backend::oauth2, std::make_unique<TokenDriver>(context_, settings_.oauth, *provider_client_, on_download));
+    const auto on_download = [this](const std::string& error) { set_last_error(slot_of(Backend::oauth2), error); };
+    add_slot(Backend::oauth2, std::make_unique<TokenDriver>(context_, settings_.oauth, *provider_client_, on_download));
     if (settings_.sign_on.is_enabled) sign_on_.emplace(settings_, *provider_client_);
   }
-  if (rules.uses(Backend::http)) add_lane(Backend::http, std::make_unique<ServiceDriver>(context_, settings_.http));
-  if (rules.uses(Backend::ldap)) add_lane(Backend::ldap, std::make_unique<LdapDriver>(context_, settings_.ldap));
+  if (rules.uses(Backend::http)) add_slot(Backend::http, std::make_unique<ServiceDriver>(context_, settings_.http));
+  if (rules.uses(Backend::ldap)) add_slot(Backend::ldap, std::make_unique<LdapDriver>(context_, settings_.ldap));
 }
 
 ExternalBackends::~ExternalBackends() {
@@ -49,8 +49,8 @@ ExternalBackends::~ExternalBackends() {
   if (thread_.joinable()) thread_.join();
 }
 
-void ExternalBackends::add_lane(Backend backend, std::unique_ptr<BackendDriver> driver) {
-  lanes_[static_cast<std::size_t>(backend)].emplace(std::move(driver), context_).status.name = name_of(backend);
+void ExternalBackends::add_slot(Backend backend, std::unique_ptr<BackendDriver> driver) {
+  slots_[static_cast<std::size_t>(backend)].emplace(std::move(driver), context_).status.name = name_of(backend);
 }
 
 void ExternalBackends::start() {
@@ -79,19 +79,19 @@ void ExternalBackends::sign_on(SignOnRequest request, SignOnHandler done) {
 std::vector<manage::BackendStatus> ExternalBackends::status() const {
   const std::lock_guard lock(mutex_);
   std::vector<manage::BackendStatus> all;
-  for (const std::optional<Lane>& lane : lanes_)
-    if (lane) all.push_back(lane->status);
+  for (const std::optional<BackendSlot>& slot : slots_)
+    if (slot) all.push_back(slot->status);
   return all;
 }
 
 void ExternalBackends::route(access::BackendRequest request, auth::Asker asker) {
   if (asker.has_left && asker.has_left()) return;
-  Lane& lane = lane_of(request.to.backend);
+  BackendSlot& slot = slot_of(request.to.backend);
   std::optional<BackendReply> reply;
-  guard_exceptions([&] { reply = lane.driver->answer_at_once(request); },
+  guard_exceptions([&] { reply = slot.driver->answer_at_once(request); },
                    [&](std::string_view description) { reply = reply_after_exception(description); });
   if (reply) {
-    count(lane, *reply, 0);
+    count(slot, *reply, 0);
     return asker.on_reply(std::make_shared<BackendReply>(*std::move(reply)));
   }
   const Instant now = read_instant();
@@ -99,54 +99,55 @@ void ExternalBackends::route(access::BackendRequest request, auth::Asker asker) 
   if (access::BackendReplyPtr cached = cache_.find(key, now)) {
     asker.on_reply(std::move(cached));
     const std::lock_guard lock(mutex_);
-    ++lane.status.cache_hits;
+    ++slot.status.cache_hits;
     return;
   }
-  lane.queue.add(key, std::move(request), std::move(asker), lane.is_unresponsive, now);
-  advance(lane);
+  slot.queue.add(key, std::move(request), std::move(asker), slot.is_unresponsive, now);
+  advance(slot);
 }
 
-void ExternalBackends::advance(Lane& lane) {
+void ExternalBackends::advance(BackendSlot& slot) {
   const Instant now = read_instant();
-  lane.queue.tick(now);
-  while (const auth::BackendQueue::JobPtr job = lane.queue.start_next(now)) {
-    const auto done = [this, &lane, job, now](BackendReply reply) { on_job_done(lane, *job, std::move(reply), now); };
-    guard_exceptions([&] { lane.driver->ask(job, done); },
+  slot.queue.tick(now);
+  while (const auth::BackendQueue::JobPtr job = slot.queue.start_next(now)) {
+    const auto done = [this, &slot, job, now](BackendReply reply) { on_job_done(slot, *job, std::move(reply), now); };
+    guard_exceptions([&] { slot.driver->ask(job, done); },
                      [&](std::string_view description) {
                        boost::asio::post(context_, std::bind_front(done, reply_after_exception(description)));
                      });
   }
-  if (lane.queue.deadline() < lane.timer_at) {
-    lane.timer_at = lane.queue.deadline();
-    lane.timer.expires_at(std::chrono::steady_clock::time_point(std::chrono::milliseconds(lane.timer_at)));
-    lane.timer.async_wait([this, &lane](boost::system::error_code error) {
+  if (slot.queue.deadline() < slot.timer_at) {
+    slot.timer_at = slot.queue.deadline();
+    slot.timer.expires_at(std::chrono::steady_clock::time_point(std::chrono::milliseconds(slot.timer_at)));
+    slot.timer.async_wait([this, &slot](boost::system::error_code error) {
       if (error) return;
-      lane.timer_at = kNever;
-      advance(lane);
+      slot.timer_at = kNever;
+      advance(slot);
     });
   }
   const std::lock_guard lock(mutex_);
-  lane.status.waiting = lane.queue.size();
-  lane.status.dropped = lane.queue.dropped();
+  slot.status.waiting = slot.queue.size();
+  slot.status.dropped = slot.queue.dropped();
 }
 
-void ExternalBackends::on_job_done(Lane& lane, auth::BackendQueue::Job& job, BackendReply reply, Instant started) {
+void ExternalBackends::on_job_done(BackendSlot& slot, auth::BackendQueue::Job& job, BackendReply reply,
+                                   Instant started) {
   const Instant now = read_instant();
-  count(lane, reply, now - started);
+  count(slot, reply, now - started);
   // Any client can cause a prompt error, which therefore must not let the next login skip this backend.
   constexpr Instant kUnresponsiveAfter_ms = 500;
-  lane.is_unresponsive = reply.status == BackendReply::Status::failed && now - job.asked_at >= kUnresponsiveAfter_ms;
+  slot.is_unresponsive = reply.status == BackendReply::Status::failed && now - job.asked_at >= kUnresponsiveAfter_ms;
   // The driver for tokens reports its downloads instead, because a token with a known key says nothing of the provider.
-  if (job.request.to.backend != Backend::oauth2) update_health(lane, job.request, reply, now);
+  if (job.request.to.backend != Backend::oauth2) update_health(slot, job.request, reply, now);
   const access::BackendReplyPtr shared = std::make_shared<BackendReply>(std::move(reply));
   if (job.request.to.is_cached && !job.request.is_explained) cache_.add(job.key, shared, now);
-  lane.queue.finish(job, shared);
-  advance(lane);
+  slot.queue.finish(job, shared);
+  advance(slot);
 }
 
-void ExternalBackends::count(Lane& lane, const BackendReply& reply, Instant time_ms) {
+void ExternalBackends::count(BackendSlot& slot, const BackendReply& reply, Instant time_ms) {
   const std::lock_guard lock(mutex_);
-  manage::BackendStatus& status = lane.status;
+  manage::BackendStatus& status = slot.status;
   ++(reply.status == BackendReply::Status::granted   ? status.granted
      : reply.status == BackendReply::Status::refused ? status.refused
                                                      : status.failed);
@@ -155,29 +156,29 @@ void ExternalBackends::count(Lane& lane, const BackendReply& reply, Instant time
 
 // Each kind of request has its own URL or query, so logins can succeed while every check of a vhost fails. But some
 // kinds are rare, and the error of a past outage must not stay until one of them is asked again.
-void ExternalBackends::update_health(Lane& lane, const access::BackendRequest& request, const BackendReply& reply,
-                                     Instant now) {
+void ExternalBackends::update_health(BackendSlot& slot, const access::BackendRequest& request,
+                                     const BackendReply& reply, Instant now) {
   constexpr Instant kErrorOutlastsOtherKinds_ms = 60'000;
   const auto* asked = std::get_if<access::AccessQuestion>(&request.question);
   const auto resource = asked == nullptr ? std::nullopt : std::optional(asked->question.resource);
   if (reply.status == BackendReply::Status::failed) {
-    lane.failed_resource = resource;
-    lane.failed_at = now;
-    set_last_error(lane, reply.reason);
-  } else if (resource == lane.failed_resource || now >= lane.failed_at + kErrorOutlastsOtherKinds_ms) {
-    set_last_error(lane, {});
+    slot.failed_resource = resource;
+    slot.failed_at = now;
+    set_last_error(slot, reply.reason);
+  } else if (resource == slot.failed_resource || now >= slot.failed_at + kErrorOutlastsOtherKinds_ms) {
+    set_last_error(slot, {});
   }
 }
 
-void ExternalBackends::set_last_error(Lane& lane, const std::string& error) {
-  const std::string& name = lane.status.name;
-  if (error.empty() != lane.status.last_error.empty())
+void ExternalBackends::set_last_error(BackendSlot& slot, const std::string& error) {
+  const std::string& name = slot.status.name;
+  if (error.empty() != slot.status.last_error.empty())
     log(error.empty() ? LogLine(fmt::format("authentication backend {} has recovered", name), LogLevel::info,
                                 LogCategory::connection)
                       : LogLine(fmt::format("authentication backend {} is failing: {}", name, error), LogLevel::error,
                                 LogCategory::connection));
   const std::lock_guard lock(mutex_);
-  lane.status.last_error = error;
+  slot.status.last_error = error;
 }
 
 }  // namespace warren::server

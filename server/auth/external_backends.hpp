@@ -36,8 +36,8 @@ class ExternalBackends {
   std::vector<manage::BackendStatus> status() const;
 
  private:
-  struct Lane {
-    Lane(std::unique_ptr<BackendDriver> own, boost::asio::io_context& context)
+  struct BackendSlot {
+    BackendSlot(std::unique_ptr<BackendDriver> own, boost::asio::io_context& context)
         : driver(std::move(own)), queue(driver->queue_limits()), timer(context) {}
 
     const std::unique_ptr<BackendDriver> driver;
@@ -51,16 +51,17 @@ class ExternalBackends {
     bool is_unresponsive = false;  // its last request has failed after a long wait
   };
 
-  void add_lane(access::Backend backend, std::unique_ptr<BackendDriver> driver);
-  Lane& lane_of(access::Backend backend) { return *lanes_[static_cast<std::size_t>(backend)]; }
+  void add_slot(access::Backend backend, std::unique_ptr<BackendDriver> driver);
+  BackendSlot& slot_of(access::Backend backend) { return *slots_[static_cast<std::size_t>(backend)]; }
   void route(access::BackendRequest request, auth::Asker asker);
   // Starts jobs, and sets the timer.
-  void advance(Lane& lane);
-  void on_job_done(Lane& lane, auth::BackendQueue::Job& job, access::BackendReply reply, Instant started);
-  void count(Lane& lane, const access::BackendReply& reply, Instant time_ms);
-  void update_health(Lane& lane, const access::BackendRequest& request, const access::BackendReply& reply, Instant now);
+  void advance(BackendSlot& slot);
+  void on_job_done(BackendSlot& slot, auth::BackendQueue::Job& job, access::BackendReply reply, Instant started);
+  void count(BackendSlot& slot, const access::BackendReply& reply, Instant time_ms);
+  void update_health(BackendSlot& slot, const access::BackendRequest& request, const access::BackendReply& reply,
+                     Instant now);
   // Logs a change. An empty error: the backend has answered.
-  void set_last_error(Lane& lane, const std::string& error);
+  void set_last_error(BackendSlot& slot, const std::string& error);
 
   const LoginSettings settings_;
   boost::asio::io_context context_{1};
@@ -69,7 +70,7 @@ class ExternalBackends {
   auth::AnswerCache cache_;
   std::optional<HttpClient> provider_client_;  // none: no tokens are accepted
   std::optional<SignOn> sign_on_;
-  std::array<std::optional<Lane>, access::kBackends> lanes_;  // none: the backend is not in use
+  std::array<std::optional<BackendSlot>, access::kBackends> slots_;  // none: the backend is not in use
   mutable std::mutex mutex_;
   std::thread thread_;
 };

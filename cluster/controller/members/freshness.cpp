@@ -32,17 +32,17 @@ FreshnessReport Freshness::report_for(NodeId peer, const ClusterView& view, Inst
                          .definitions_index = last_definitions_index(view),
                          .lease_ms = static_cast<std::uint32_t>(lease_ms_)};
   // A ram node that has restarted has forgotten entries that it helped to commit.
-  if (const auto witness = witnesses_.find(peer); witness != witnesses_.end() && view.has_definitions())
-    report.echo = witness->second.last_heartbeat;
+  if (const auto lease = leases_.find(peer); lease != leases_.end() && view.has_definitions())
+    report.echo = lease->second.last_heartbeat;
   return report;
 }
 
 void Freshness::step(const FreshnessReceived& input, const ClusterView& view, Instant now, StepEffects& effects) {
   if (view.catalog.node(input.from) == nullptr) return;
   const FreshnessReport& report = input.report;
-  Witness& witness = witnesses_[input.from];
-  witness.last_heartbeat = report.sent;
-  witness.lease_ms = std::min<Instant>(report.lease_ms, kPeerLeaseMax_ms);
+  PeerLease& lease = leases_[input.from];
+  lease.last_heartbeat = report.sent;
+  lease.lease_ms = std::min<Instant>(report.lease_ms, kPeerLeaseMax_ms);
   const bool is_own_time =
       report.echo.incarnation == view.identity.incarnation && report.echo.instant_ms <= static_cast<std::uint64_t>(now);
   if (!is_own_time || input.generation != view.generation.id) return;
@@ -61,7 +61,7 @@ void Freshness::step(const Update&, const ClusterView& view, Instant now, StepEf
 
 void Freshness::step(const NodesChanged&, const ClusterView& view, Instant now, StepEffects& effects) {
   const auto is_removed = [&](const auto& entry) { return view.catalog.node(entry.first) == nullptr; };
-  std::erase_if(witnesses_, is_removed);
+  std::erase_if(leases_, is_removed);
   std::erase_if(downtimes_, is_removed);
   view.catalog.for_each_node([&](const broker::NodeDefinition& node) {
     if (node.running) return;
@@ -72,22 +72,22 @@ void Freshness::step(const NodesChanged&, const ClusterView& view, Instant now, 
 }
 
 void Freshness::step(const LogReplaced&, const ClusterView& view, Instant now, StepEffects& effects) {
-  for (auto& [node, witness] : witnesses_) witness = {witness.last_heartbeat, witness.lease_ms};
+  for (auto& [node, lease] : leases_) lease = {lease.last_heartbeat, lease.lease_ms};
   downtimes_.clear();
   renew(view, now, effects);
 }
 
 // A claim that is older than a lease would prove nothing, and its entries may have been truncated.
 void Freshness::add_claim(NodeId node, Claim claim, const ClusterView& view) {
-  Witness& witness = witnesses_[node];
+  PeerLease& lease = leases_[node];
   const bool is_met = claim.index <= view.raft.applied;
-  if (!witness.open || is_met || claim.time >= witness.open->time + lease_ms_) witness.open = claim;
+  if (!lease.open || is_met || claim.time >= lease.open->time + lease_ms_) lease.open = claim;
 }
 
 void Freshness::renew(const ClusterView& view, Instant now, StepEffects& effects) {
-  for (auto& [node, witness] : witnesses_)
-    if (witness.open && witness.open->index <= view.raft.applied)
-      witness.proven_at = std::max(witness.proven_at, std::exchange(witness.open, {})->time);
+  for (auto& [node, lease] : leases_)
+    if (lease.open && lease.open->index <= view.raft.applied)
+      lease.proven_at = std::max(lease.proven_at, std::exchange(lease.open, {})->time);
   current_until_ = proven_until(view);
 
   const bool is_current = now < current_until_;
@@ -112,8 +112,8 @@ Instant Freshness::proven_until(const ClusterView& view) const {
   if (!view.has_registered() || !view.self()->running) return kNoProof;
   std::vector<Instant> times;
   for (const raft::Member& member : group.members())
-    if (const auto witness = witnesses_.find(member.id); member.voter && witness != witnesses_.end())
-      times.push_back(witness->second.proven_at);
+    if (const auto lease = leases_.find(member.id); member.voter && lease != leases_.end())
+      times.push_back(lease->second.proven_at);
   // The smallest number of voters that includes one of every majority.
   const std::size_t needed = group.voter_count() + 1 - group.majority();
   if (needed == 0 || times.size() < needed) return kNoProof;
@@ -124,8 +124,8 @@ Instant Freshness::proven_until(const ClusterView& view) const {
 // A node that is marked as down either has applied that entry, and then relies on no proof, or has no proof from after
 // it. So it delays only the declarations that follow within one lease.
 Instant Freshness::stale_from(const broker::NodeDefinition& peer, Instant applied_at) const {
-  const auto witness = witnesses_.find(peer.id);
-  const Instant lease_ms = witness == witnesses_.end() ? lease_ms_ : witness->second.lease_ms.value_or(lease_ms_);
+  const auto lease = leases_.find(peer.id);
+  const Instant lease_ms = lease == leases_.end() ? lease_ms_ : lease->second.lease_ms.value_or(lease_ms_);
   const auto downtime = downtimes_.find(peer.id);
   const bool is_down = !peer.running && downtime != downtimes_.end() && downtime->second.down_count == peer.down_count;
   return (is_down ? std::min(applied_at, downtime->second.since) : applied_at) + lease_ms;

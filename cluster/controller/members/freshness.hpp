@@ -68,7 +68,7 @@ class Freshness {
     Instant time = 0;
     raft::Index index = 0;
   };
-  struct Witness {
+  struct PeerLease {
     HeartbeatTime last_heartbeat = {};  // to be echoed
     std::optional<Instant> lease_ms = {};
     // The oldest claim that this node has not caught up with. Later ones are ignored meanwhile, so that a node that
@@ -86,7 +86,7 @@ class Freshness {
   Instant proven_until(const ClusterView& view) const;
 
   const Instant lease_ms_;
-  std::map<NodeId, Witness> witnesses_;  // including this node
+  std::map<NodeId, PeerLease> leases_;  // including this node
   std::map<NodeId, Downtime> downtimes_;
   Instant next_own_claim_at_ = 0;
   Instant current_until_ = kNever;
