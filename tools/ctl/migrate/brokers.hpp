@@ -26,7 +26,7 @@ class Brokers {
   JsonMap warren_definitions();
   Usage warren_usage();
 
-  // A body makes it a POST.
+  // Sends a GET request, or a POST request if there is a body.
   JsonValue ask_rabbit(const std::string& path, std::string body = {});
   Survey survey();
   Usage rabbit_usage(const Survey& survey);

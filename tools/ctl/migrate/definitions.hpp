@@ -9,18 +9,18 @@
 
 namespace warren::ctl {
 
-// Keys of policies that RabbitMQ refuses.
+// Warren's own policy keys, which RabbitMQ refuses.
 inline constexpr std::string_view kOwnPolicyKeys[] = {"max-delayed-messages", "partitions"};
 
-// Empty unless the value is an object.
+// Returns the fields of a JSON object, or an empty map for any other value.
 const JsonMap& fields_of(const JsonValue& value);
-// Equal for two definitions of one list that a broker cannot have both.
+// Returns the key that identifies a definition within its list, such as the vhost and name of a queue.
 std::string identity_of(const JsonMap& definition);
-// Whether clients declare it again by themselves: it is exclusive or server-named.
+// Whether the queue is exclusive or server-named. Its clients redeclare it, so the migration skips it.
 bool is_skipped_queue(const JsonMap& queue);
-// "classic", "quorum" or "stream".
+// Returns the type of the queue: "classic", "quorum" or "stream".
 std::string_view declared_type(const JsonMap& queue);
-// Whether it is the user that every new broker has: guest, with the password guest.
+// Whether this is the default user of a new broker: guest, with the password guest.
 bool is_default_user(const JsonMap& user);
 
 // Returns the definitions in `wanted` for which `present` has none with the same identity.
@@ -35,9 +35,9 @@ std::size_t remove_links(JsonMap& definitions);
 void remove_link_objects(JsonMap& definitions);
 // Removes kOwnPolicyKeys, and the policies that have no other key.
 void remove_own_policy_keys(JsonMap& definitions);
-// `refused`: the rows of check_definitions for these definitions.
+// Removes the definitions that check_definitions has rejected. `refused` contains its rows.
 void remove_refused(JsonMap& definitions, const JsonList& refused);
-// RabbitMQ 3.8 takes the tags of a user only as one text.
+// Joins each user's tags into one string, which is the only form that RabbitMQ 3.8 accepts.
 JsonMap in_oldest_format(JsonMap definition);
 
 }  // namespace warren::ctl

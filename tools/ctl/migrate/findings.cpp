@@ -97,6 +97,10 @@ void examine_queues(const Survey& survey, Findings& findings) {
         "lost."});
 }
 
+bool allows_everything(const JsonMap& permission, std::string_view kind) {
+  return text_of(permission, kind) == ".*" || text_of(permission, kind) == "^.*$";
+}
+
 void examine_permissions(const Survey& survey, Findings& findings) {
   const std::string_view user = text_of(survey.user, "name");
   std::set<std::string_view> vhosts;
@@ -105,9 +109,7 @@ void examine_permissions(const Survey& survey, Findings& findings) {
   // A link declares each queue to compare it, which needs configure, and write for a dead-letter exchange.
   for (const JsonValue& value : list_of(survey.definitions, "permissions")) {
     const JsonMap& one = fields_of(value);
-    const auto is_full = [&one](std::string_view kind) {
-      return text_of(one, kind) == ".*" || text_of(one, kind) == "^.*$";
-    };
+    const auto is_full = [&one](std::string_view kind) { return allows_everything(one, kind); };
     if (text_of(one, "user") == user && is_full("configure") && is_full("write") && is_full("read"))
       vhosts.erase(text_of(one, "vhost"));
   }
@@ -151,7 +153,7 @@ bool is_of_client(const JsonMap& connection) {
   return lacks_details(connection) || (!protocol.empty() && !protocol.starts_with("Direct"));
 }
 
-// Returns what the client needs and Warren lacks; empty: nothing.
+// Returns the protocol or mechanism that the client uses and Warren lacks, or an empty string.
 std::string lacking_for(const JsonMap& connection) {
   if (!is_of_client(connection) || lacks_details(connection)) return {};
   const std::string_view protocol = text_of(connection, "protocol");
@@ -226,6 +228,51 @@ void examine_statistics(const Survey& survey, Findings& findings) {
       findings);
 }
 
+void examine_cluster_defaults(const Survey& survey, Findings& findings) {
+  if (survey.nodes.size() < 2) return;
+  findings.push_back({"Replicated queues fail over when a node is unresponsive for 0.6 s, not after net_ticktime",
+                      "Raise cluster_down_after if your nodes or your network can pause for that long."});
+  findings.push_back({survey.nodes.size() == 2
+                          ? "In a network partition both nodes continue, and they rejoin automatically"
+                          : "In a network partition only the majority fails over, and nodes rejoin automatically",
+                      "The cluster_partition_handling modes ignore and autoheal behave like this too. pause_minority "
+                      "works as before."});
+  findings.push_back({"forget_cluster_node and other commands refuse to destroy messages",
+                      "Add --accept-loss to scripts that are meant to do that."});
+}
+
+void examine_queue_defaults(const Survey& survey, Findings& findings) {
+  find_objects(
+      survey.queues,
+      [](const JsonMap& one) {
+        const JsonMap& policy = map_of(one, "effective_policy_definition");
+        return !is_skipped_queue(one) && declared_type(one) == "classic" && policy.contains("ha-mode") &&
+               !policy.contains("ha-promote-on-failure");
+      },
+      {"After a failure, a mirror that is not synchronized is not promoted",
+       "Set ha-sync-mode to automatic. To prefer availability to messages, set ha-promote-on-failure to always."},
+      findings);
+  find_objects(
+      survey.queues, [](const JsonMap& one) { return has_setting(one, "queue-mode"); },
+      {"The queue mode has no effect, because all queues page their backlog to disk", "Lazy queues need no change."},
+      findings);
+}
+
+void examine_access_defaults(const JsonMap& definitions, Findings& findings) {
+  const auto is_restricted = [](const JsonValue& value) {
+    const auto is_full = [&](std::string_view kind) { return allows_everything(fields_of(value), kind); };
+    return !is_full("configure") && !is_full("write") && !is_full("read");
+  };
+  if (std::ranges::any_of(list_of(definitions, "permissions"), is_restricted))
+    findings.push_back(
+        {"A passive declaration requires some permission on the queue or exchange",
+         "Grant it to users with restricted permissions, or set passive_declare_needs_permission = false."});
+  if (!list_of(definitions, "topic_permissions").empty())
+    findings.push_back(
+        {"Topic permissions also apply to dead letter exchanges, alternate exchanges and exchange bindings",
+         "Use a permitted x-dead-letter-routing-key, or let an administrator declare them."});
+}
+
 // `copied`: the definitions that RabbitMQ lacks.
 void examine_returning_policies(const JsonMap& copied, Findings& findings) {
   for (const std::string_view key : kOwnPolicyKeys) {
@@ -263,6 +310,21 @@ Findings findings_of(const Survey& survey, bool has_external_backend) {
   examine_plugins(survey, findings);
   examine_clients(survey, findings);
   examine_external_users(survey, has_external_backend, findings);
+  return findings;
+}
+
+Findings changed_defaults_of(const Survey& survey) {
+  if (survey.is_warren()) return {};
+  Findings findings;
+  examine_cluster_defaults(survey, findings);
+  examine_queue_defaults(survey, findings);
+  examine_access_defaults(survey.definitions, findings);
+  if (survey.version() < "4")
+    findings.push_back({"The memory watermark is 0.6 of the host's memory, not 0.4",
+                        "Set vm_memory_high_watermark.relative if other programs share the host."});
+  if (!listeners_of(survey.overview, "http/prometheus", {}).empty())
+    findings.push_back({"Metrics are served only to localhost until they are configured",
+                        "Enable the plugin rabbitmq_prometheus on Warren too, or set prometheus.tcp.port."});
   return findings;
 }
 

@@ -16,9 +16,12 @@ struct Finding {
 };
 using Findings = std::vector<Finding>;
 
-// Examines the way from RabbitMQ. `has_external_backend`: Warren takes users from elsewhere than its catalog.
+// Examines a migration from RabbitMQ. `has_external_backend`: Warren authenticates users with LDAP, OAuth 2 or HTTP.
 Findings findings_of(const Survey& survey, bool has_external_backend);
-// Examines the way back. `copied`: the definitions that RabbitMQ lacks, and `present`: all that it should have.
+// Returns the defaults that differ in Warren and that affect the surveyed cluster. None of them is serious.
+Findings changed_defaults_of(const Survey& survey);
+// Examines a migration back to RabbitMQ. `present` contains all definitions that RabbitMQ should end up with, and
+// `copied` those that it lacks.
 Findings findings_of_return(const Survey& survey, const JsonMap& present, const JsonMap& copied);
 
 // Finds queues of the same name that differ between RabbitMQ and `present`, which forbids a migration.

@@ -126,6 +126,8 @@ class Migration {
                     survey_.queues.size()));
     for (const Finding& finding : plan.findings)
       say(fmt::format("{}: {}\n    {}", finding.is_serious ? "problem" : "note", finding.text, finding.advice));
+    for (const Finding& change : plan.changed_defaults)
+      say(fmt::format("changed default: {}\n    {}", change.text, change.advice));
     if (plan.findings.empty()) say("Everything can be migrated.");
     return std::ranges::any_of(plan.findings, &Finding::is_serious) ? manage::kDataError : manage::kOk;
   }

@@ -51,6 +51,7 @@ void plan_import(Survey& survey, JsonMap& present, const MigrationRequest& reque
   plan_default_user(survey, present, plan);
   if (!request.scope.vhost.empty()) keep_vhost(survey.definitions, request.scope.vhost);
   add_findings(findings_of(survey, request.has_external_backend), plan);
+  plan.changed_defaults = changed_defaults_of(survey);
   plan.new_ttls = new_quorum_ttls(survey.definitions, survey.definitions, survey.version());
   if (plan.new_ttls.empty() && request.is_resumed)
     plan.new_ttls = new_quorum_ttls(survey.definitions, present, survey.version());

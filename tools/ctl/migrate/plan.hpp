@@ -33,16 +33,17 @@ struct MigrationRequest {
   bool is_resumed = false;   // the first run also replaces users, permissions and policies that Warren has
   // Returns the rows of check_definitions for these definitions.
   std::function<JsonList(const JsonMap&)> refused_of;
-  bool has_external_backend = false;  // for logins, on the node of Warren
+  bool has_external_backend = false;  // Warren's node authenticates users with LDAP, OAuth 2 or HTTP
 };
 
 struct MigrationPlan {
-  std::vector<std::string> vhosts;       // of the source, within the scope
-  std::set<std::string> limited_vhosts;  // among them: the migration has only one connection to RabbitMQ
+  std::vector<std::string> vhosts;       // the source's vhosts that are within the scope
+  std::set<std::string> limited_vhosts;  // those `vhosts` in which the migration opens only one connection
   JsonMap definitions;                   // to be added to the destination, with shovels and upstreams
-  bool deletes_default_user = false;     // of Warren, at the end
+  bool deletes_default_user = false;     // the migration deletes Warren's user guest
   Findings findings;
-  // Both are also among the findings.
+  Findings changed_defaults;  // see changed_defaults_of(); printed apart from the findings
+  // The next two fields repeat findings that prevent the migration.
   bool has_conflicts = false;  // see conflicts_of()
   Findings new_ttls;           // see new_quorum_ttls()
 };

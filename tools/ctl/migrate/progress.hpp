@@ -13,7 +13,7 @@ class MigrationProgress {
  public:
   static constexpr std::size_t kQueuesShownMax = 12;
 
-  // Returns a line for each of the queues with the most work, and one for all. Remaining times come from former calls.
+  // Returns a line for each of the queues with the most work, and one for all. Time estimates use earlier calls.
   std::string draw(const JsonList& rows, std::int64_t now_ms);
 
  private:

@@ -20,7 +20,7 @@ struct Survey {
 
   bool is_warren() const { return text_of(overview, "product_name") == "Warren"; }
   std::string_view version() const { return text_of(overview, "rabbitmq_version"); }
-  // Without them, RabbitMQ reports no listeners, no plugins, and only the name, vhost and user of a connection.
+  // Without statistics, RabbitMQ reports no listeners, no plugins, and only the name, vhost and user of a connection.
   bool has_statistics() const { return !flag_of(overview, "disable_stats"); }
   // The name of the migration's parameters on Warren. It is the same through every node of RabbitMQ.
   std::string migration_name() const;
@@ -32,7 +32,7 @@ bool is_unavailable_queue(const JsonMap& queue);
 std::vector<std::string> down_nodes(const JsonList& nodes);
 // Whether the connection is inside the broker, as those of shovels and other plugins are.
 bool is_direct_connection(const JsonMap& connection);
-// Whether it is a network connection of which RabbitMQ reports neither the protocol nor the label.
+// Whether RabbitMQ reports neither the protocol nor the label of this network connection.
 bool lacks_details(const JsonMap& connection);
 
 // Gives each queue its effective_policy_definition, of which RabbitMQ 3 without statistics reports only the names.
@@ -50,7 +50,7 @@ struct Listener {
   std::string host;  // an IPv6 address has no brackets
   std::uint16_t port = 0;
 };
-// `host`: at which the node of the overview was reached.
+// Returns the listeners for a protocol. `host` is the address at which the node that sent `overview` was reached.
 std::vector<Listener> listeners_of(const JsonMap& overview, std::string_view protocol, const std::string& host);
 // Returns "amqp://HOST:PORT" for each node that listens.
 std::vector<std::string> amqp_addresses(const JsonMap& overview, const std::string& host, bool prefers_tls);

@@ -15,16 +15,16 @@ namespace warren::ctl {
 
 using QueueName = std::pair<std::string, std::string>;  // with the vhost first
 
-// Begins the name under which Usage has the messages of a delayed exchange.
+// The prefix of the name under which Usage counts the messages of a delayed exchange.
 inline constexpr std::string_view kDelayedPrefix = "delayed in exchange ";
 
-// In place of a number of messages that could not be found out.
+// Stands for a message count that could not be determined.
 inline constexpr std::int64_t kUnknownCount = -1;
 
 // The present use of one broker, within the scope of the migration.
 struct Usage {
   std::map<QueueName, std::int64_t> messages;  // ready and unacked; without skipped queues
-  std::map<QueueName, bool> is_stream;         // has only queues
+  std::map<QueueName, bool> is_stream;         // contains no delayed exchanges
   std::vector<std::string> clients;            // names of connections, except those of the brokers themselves
   std::vector<std::string> down_nodes;         // their clients and non-durable queues are not listed
 

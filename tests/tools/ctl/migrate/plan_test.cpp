@@ -53,6 +53,33 @@ TEST_CASE_FIXTURE(PlanFixture, "the user guest with its known password ends up o
   CHECK(copied("permissions") == "[]");
 }
 
+TEST_CASE_FIXTURE(PlanFixture, "only the changed defaults that affect the source are named") {
+  const auto names = [&](std::string_view text) {
+    return std::ranges::any_of(plan().changed_defaults,
+                               [text](const Finding& one) { return one.text.find(text) != text.npos; });
+  };
+  rabbit.overview = definitions_in(R"({"rabbitmq_version":"3.13.7"})");
+  CHECK(plan().changed_defaults.size() == 1);
+  CHECK(names("memory watermark"));
+
+  rabbit.nodes = {JsonMap{{"running", true}}, JsonMap{{"running", true}}};
+  rabbit.overview["listeners"] = JsonList{JsonMap{{"protocol", "http/prometheus"}, {"node", "a@h"}, {"port", 15692}}};
+  rabbit.definitions = definitions_in(R"({"permissions":[{"configure":"","write":"^a","read":"^a"}],
+      "topic_permissions":[{"exchange":"x"}]})");
+  rabbit.queues = read_json(R"([{"name":"m","vhost":"/","effective_policy_definition":{"ha-mode":"all"}},
+      {"name":"chosen","vhost":"/","effective_policy_definition":{"ha-mode":"all","ha-promote-on-failure":"always"}},
+      {"name":"lazy","vhost":"/","arguments":{"x-queue-mode":"lazy"}}])")
+                      ->as_array();
+  for (const char* text : {"0.6 s", "both nodes continue", "refuse to destroy", "promoted: 'm' in '/'", "disk: 'lazy'",
+                           "passive declaration", "Topic permissions", "Metrics"})
+    CHECK_MESSAGE(names(text), text);
+  CHECK_FALSE(names("chosen"));
+
+  SUBCASE("the source is Warren") { rabbit.overview["product_name"] = "Warren"; }
+  SUBCASE("the migration returns to RabbitMQ") { is_outbound = true; }
+  CHECK(plan().changed_defaults.empty());
+}
+
 TEST_CASE_FIXTURE(PlanFixture, "a pilot copies one vhost and its users, and does not leave them open to guest") {
   warren = with_guest({}, "guest");
   rabbit.definitions = definitions_in(R"({"vhosts":[{"name":"a"},{"name":"b"}],"users":[{"name":"u"},{"name":"v"}],
