@@ -41,41 +41,6 @@ first_that() {
 }
 
 has_program() { command -v "$1" >/dev/null; }
-has_header() { "${CXX:-c++}" ${CPPFLAGS:-} -std=c++20 -E -x c++ - <<<"#include <$1>" &>/dev/null; }
-
-# Whether a system without apt has what the scripts use of this Debian package.
-has_contents_of() {
-  case $1 in
-    g++) has_program "${CXX:-c++}" ;;
-    ninja-build) has_program ninja ;;
-    libboost-json-dev) has_header boost/json/src.hpp ;;
-    libboost-url-dev) has_header boost/url/authority_view.hpp ;;
-    libfmt-dev) has_header fmt/format.h ;;
-    doctest-dev) has_header doctest/doctest.h ;;
-    libssl-dev) has_header openssl/ssl.h ;;
-    liblmdb-dev) has_header lmdb.h ;;
-    libisal-dev) has_header isa-l/crc.h ;;
-    libpcre2-dev) pkg-config --exists libpcre2-8 2>/dev/null ;;
-    zlib1g-dev) has_header zlib.h ;;
-    libzip-dev) has_header zip.h ;;
-    libyaml-dev) has_header yaml.h ;;
-    libjose-dev) pkg-config --exists jose 2>/dev/null ;;
-    libldap-dev) has_header ldap.h ;;
-    libcli11-dev) has_header CLI/Version.hpp ;;
-    libnghttp2-dev) has_header nghttp2/nghttp2.h ;;
-    libprotozero-dev) has_header protozero/version.hpp ;;
-    # The build works without these: more slowly, or without the management UI.
-    ccache | esbuild | node-mithril | libjs-chart.js) ;;
-    libclang-rt-*) has_program clang++ ;;
-    node-typescript) has_program tsc ;;
-    iproute2) has_program ip ;;
-    procps) has_program ps ;;
-    amqp-tools) has_program amqp-publish ;;
-    python3-pytest-xdist) python3 -c 'import xdist' 2>/dev/null ;;
-    python3-*) python3 -c "import $(tr - _ <<<"${1#python3-}")" 2>/dev/null ;;
-    *) has_program "$1" ;;
-  esac
-}
 
 # Runs a command as root. sudo may ask for a password only if somebody can type it.
 as_root() {
@@ -115,17 +80,12 @@ install_packages() {
   rm -f "$log"
 }
 
-# Installs those of the given requirements that are missing. Without apt it can only name them.
+# Installs those of the given requirements that are missing. Without apt it does nothing; Meson names a missing library.
 ensure_packages() {
   local requirement missing=()
-  if has_apt; then
-    for requirement; do first_that is_installed "$requirement" >/dev/null || missing+=("$requirement"); done
-    [ ${#missing[@]} = 0 ] || install_packages "${missing[@]}"
-  else
-    for requirement; do has_contents_of "${requirement%%|*}" || missing+=("${requirement%%|*}"); done
-    [ ${#missing[@]} = 0 ] ||
-      die "this system has no apt; install the equivalents of these Debian packages, and try again: ${missing[*]}" 69
-  fi
+  has_apt || return 0
+  for requirement; do first_that is_installed "$requirement" >/dev/null || missing+=("$requirement"); done
+  [ ${#missing[@]} = 0 ] || install_packages "${missing[@]}"
 }
 
 # Installs a Clang with its sanitizers and the linker mold, and sets CLANG to the compiler's name.

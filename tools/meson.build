@@ -15,9 +15,7 @@ perf_sources = files(
   'perf/plan.cpp',
   'perf/process.cpp',
 )
-# glibc has this function since version 2.35.
-perf_args = cpp.has_header_symbol('sys/epoll.h', 'epoll_pwait2') ? [] : ['-DWARREN_LACKS_EPOLL_PWAIT2']
-perf_lib = static_library('perf', perf_sources, cpp_args: perf_args, include_directories: root_include, cpp_pch: '../base/pch/std.hpp', dependencies: [amqp_dep, text_dep, cli11, threads, ssl])
+perf_lib = static_library('perf', perf_sources, include_directories: root_include, cpp_pch: '../base/pch/std.hpp', dependencies: [amqp_dep, text_dep, cli11, threads, ssl])
 perf_dep = declare_dependency(link_with: perf_lib, dependencies: [amqp_dep, text_dep, threads, ssl])
 perf_main = files('warren_perf.cpp')
 

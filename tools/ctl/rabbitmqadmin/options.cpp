@@ -1,6 +1,7 @@
 #include "tools/ctl/rabbitmqadmin/options.hpp"
 
 #include <fmt/core.h>
+#include <getopt.h>
 
 #include <algorithm>
 #include <cctype>
@@ -52,52 +53,40 @@ constexpr std::pair<std::string_view, Format> kFormats[] = {
 
 using Outcome = Result<Done, std::string>;
 
-Result<const OptionRow*, std::string> find_long_option(std::string_view name) {
-  std::vector<const OptionRow*> matches;
+// getopt_long() returns this value plus the index of the row for a long option, and the letter for a short one.
+constexpr int kFirstLongOption = 256;
+constexpr int kOtherWord = 1;
+
+struct GetoptTables {
+  // "-" returns the other words in their order, and ":" distinguishes a missing value from an unknown option.
+  std::string letters = "-:";
+  std::vector<option> names;
+};
+
+GetoptTables getopt_tables() {
+  GetoptTables tables;
   for (const OptionRow& row : kOptionRows) {
-    if (name.empty() || !row.name.starts_with(name)) continue;
-    if (row.name == name) return &row;
-    matches.push_back(&row);
+    if (row.letter != 0) tables.letters += fmt::format("{}{}", row.letter, row.value.empty() ? "" : ":");
+    if (row.name.empty()) continue;
+    // The names are string literals, so they end with a null character.
+    tables.names.push_back({row.name.data(), row.value.empty() ? no_argument : required_argument, nullptr,
+                            kFirstLongOption + static_cast<int>(&row - kOptionRows)});
   }
-  if (matches.size() == 1) return matches.front();
-  return fmt::format("{} option --{}", matches.empty() ? "unknown" : "ambiguous", name);
+  tables.names.push_back({});
+  return tables;
 }
 
-// Without an attached value, an option takes the first word of `rest`.
-Outcome set_option(const OptionRow& row, std::optional<std::string_view> attached, std::span<const std::string>& rest,
-                   Settings& settings) {
-  std::string& value = settings[std::string(row.key)];
-  if (row.value.empty()) {
-    if (attached) return fmt::format("option --{} takes no value", row.name);
-    value = row.flag_value;
-  } else if (attached) {
-    value = *attached;
-  } else {
-    if (rest.empty()) return fmt::format("option --{} needs a value", row.name);
-    value = rest.front();
-    rest = rest.subspan(1);
-  }
-  return Done{};
+// Requires: `code` stands for an option of getopt_tables().
+const OptionRow& row_of(int code) {
+  if (code >= kFirstLongOption) return kOptionRows[code - kFirstLongOption];
+  return *std::ranges::find(kOptionRows, code, &OptionRow::letter);
 }
 
-Outcome take_long_option(std::string_view word, std::span<const std::string>& rest, Settings& settings) {
-  const std::size_t equals = word.find('=');
-  const auto row = find_long_option(word.substr(0, equals));
-  if (!row) return row.error();
-  return set_option(**row, equals == word.npos ? std::nullopt : std::optional(word.substr(equals + 1)), rest, settings);
-}
-
-// Flags may share a word, and the last option in it may have a value: -qftsv.
-Outcome take_short_options(std::string_view letters, std::span<const std::string>& rest, Settings& settings) {
-  while (!letters.empty()) {
-    const OptionRow* row = std::ranges::find(kOptionRows, letters.front(), &OptionRow::letter);
-    if (row == std::end(kOptionRows)) return fmt::format("unknown option -{}", letters.front());
-    letters.remove_prefix(1);
-    if (!row->value.empty())
-      return set_option(*row, letters.empty() ? std::nullopt : std::optional(letters), rest, settings);
-    settings[std::string(row->key)] = row->flag_value;
-  }
-  return Done{};
+// Explains the '?' that getopt_long() has returned for `word`. Omits the value, which may be a password.
+std::string invalid_option_text(std::string_view word) {
+  if (optopt >= kFirstLongOption) return fmt::format("option --{} takes no value", row_of(optopt).name);
+  if (optopt != 0) return fmt::format("unknown option -{}", static_cast<char>(optopt));
+  return fmt::format("ambiguous or unknown option {}", word.substr(0, word.find('=')));
 }
 
 std::string_view without_spaces(std::string_view text) {
@@ -125,7 +114,7 @@ std::string setting(const Settings& settings, std::string_view key, std::string_
   return found == settings.end() ? std::string(usual) : found->second;
 }
 
-// As in RabbitMQ's script, even "false" is true. So a file that has led to HTTPS never leads to HTTP.
+// As in RabbitMQ's script, even "false" is true. So a file that selects HTTPS there never selects HTTP here.
 bool is_on(std::string_view value) { return !value.empty() && value != "False"; }
 
 Result<std::int64_t, std::string> whole_number(std::string_view name, std::string_view text, std::int64_t least,
@@ -174,21 +163,26 @@ Outcome apply_connection(const Settings& settings, Options& options) {
 std::span<const OptionRow> option_rows() { return kOptionRows; }
 
 Result<CommandLine, std::string> split_command_line(const std::vector<std::string>& words) {
+  std::vector<char*> arguments{const_cast<char*>("rabbitmqadmin")};
+  for (const std::string& word : words) arguments.push_back(const_cast<char*>(word.c_str()));
+  const int count = static_cast<int>(arguments.size());
+  arguments.push_back(nullptr);
+  const GetoptTables tables = getopt_tables();
   CommandLine line;
-  std::span<const std::string> rest = words;
-  while (!rest.empty()) {
-    const std::string_view word = rest.front();
-    rest = rest.subspan(1);
-    if (word == "--") break;
-    if (word.size() < 2 || word.front() != '-') {
-      line.words.emplace_back(word);
+  optind = 0;  // restarts the scan
+  for (;;) {
+    const int code = getopt_long(count, arguments.data(), tables.letters.c_str(), tables.names.data(), nullptr);
+    if (code == -1) break;
+    if (code == '?') return invalid_option_text(arguments[static_cast<std::size_t>(optind - 1)]);
+    if (code == ':') return fmt::format("option --{} needs a value", row_of(optopt).name);
+    if (code == kOtherWord) {
+      line.words.emplace_back(optarg);
       continue;
     }
-    const Outcome taken = word.starts_with("--") ? take_long_option(word.substr(2), rest, line.settings)
-                                                 : take_short_options(word.substr(1), rest, line.settings);
-    if (!taken) return taken.error();
+    const OptionRow& row = row_of(code);
+    line.settings[std::string(row.key)] = row.value.empty() ? row.flag_value : std::string_view(optarg);
   }
-  line.words.insert(line.words.end(), rest.begin(), rest.end());
+  line.words.insert(line.words.end(), words.begin() + (optind - 1), words.end());
   return line;
 }
 

@@ -17,11 +17,11 @@ namespace warren::ctl::rabbitmqadmin {
 
 // One option, with its names on the command line and in the file.
 struct OptionRow {
-  char letter;               // 0: none
+  char letter;               // the short option; 0 if there is none
   std::string_view name;     // without "--"; empty: only the file can set it
   std::string_view key;      // in the file and in `Settings`
   std::string_view value;    // its name in the help; empty: the option is a flag
-  std::string_view purpose;  // empty: the option is not supported
+  std::string_view purpose;  // the text in the help; empty if the option is not supported
   std::string_view flag_value = "True";
 };
 // Returns all options, in the order of the help.
@@ -36,7 +36,7 @@ struct CommandLine {
   std::vector<std::string> words;
 };
 // Options may stand anywhere before "--", and a long one may be abbreviated. Fails if an option is unknown or
-// ambiguous, lacks its value, or is a flag with a value.
+// ambiguous, lacks its value, or is a flag with a value. Not thread-safe, because it uses getopt_long().
 Result<CommandLine, std::string> split_command_line(const std::vector<std::string>& words);
 
 // Returns the settings of one section of a configuration file, together with those of [DEFAULT]. Fails if a line is
@@ -50,13 +50,13 @@ struct Options {
   NodeUrl node;
   std::int64_t timeout_ms = 0;
   std::string vhost;          // empty: listings and definitions cover all vhosts
-  std::string default_vhost;  // of the commands that need one
+  std::string default_vhost;  // for commands that act on a single vhost
   bool is_quiet = false;
   Format format = Format::table;
-  std::optional<std::int64_t> depth;  // none: a listing has its usual columns
+  std::optional<std::int64_t> depth;  // how deeply nested columns are shown; unset for the usual columns
   std::string sort;
   bool is_reversed = false;
-  std::string warning;  // about a setting that has no effect
+  std::string warning;  // printed before the command runs, if a setting has no effect
 };
 // Adds the defaults. Fails if a value is invalid, or if an option is not supported.
 Result<Options, std::string> check_settings(const Settings& settings);

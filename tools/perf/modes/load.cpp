@@ -1,7 +1,6 @@
 #include "tools/perf/modes/load.hpp"
 
 #include <fmt/core.h>
-#include <poll.h>
 #include <sys/epoll.h>
 #include <sys/prctl.h>
 #include <unistd.h>
@@ -131,13 +130,7 @@ void Load::wait(std::uint64_t now_ns, bool busy) {
     if (const std::uint64_t due = publisher->due_ns(); due > now_ns) sleep_ns = std::min(sleep_ns, due - now_ns);
   const timespec timeout{0, static_cast<long>(sleep_ns)};
   std::array<epoll_event, kEvents> events;
-#ifdef WARREN_LACKS_EPOLL_PWAIT2
-  // The timeout of epoll_wait is in milliseconds, which is too coarse for a steady rate.
-  pollfd any_event{poll_, POLLIN, 0};
-  const int count = ppoll(&any_event, 1, &timeout, nullptr) > 0 ? epoll_wait(poll_, events.data(), kEvents, 0) : 0;
-#else
   const int count = epoll_pwait2(poll_, events.data(), kEvents, &timeout, nullptr);
-#endif
   for (int i = 0; i < count; ++i)
     on_events(events[static_cast<std::size_t>(i)].data.u64, events[static_cast<std::size_t>(i)].events);
 }
