@@ -37,7 +37,7 @@ class ContentAssembler {
   // Call for every method frame. `complete`: the caller may process it.
   Step method() { return idle() ? Step::complete : fail(fail_unexpected()); }
 
-  // Starts the content of that method. Requires: idle.
+  // Starts expecting the content that follows `method`. Requires: idle().
   void begin(MethodId method) {
     method_ = method;
     state_ = State::header;

@@ -65,7 +65,7 @@ inline void append_method_frame(ByteBuffer& out, ChannelNumber channel, const M&
 void append_method_frame(ByteBuffer& out, ChannelNumber channel, const Method& method);
 
 // Decodes any method, class and method id included. Unless ok, `out` is unspecified; for every status but
-// unknown_method it has the right method type.
+// unknown_method it holds the right method type.
 DecodeStatus decode_method(std::string_view payload, Method& out);
 
 // Appends class, method and arguments.

@@ -58,7 +58,7 @@ class FrameReader {
     return next_buffered(out);
   }
 
-  // The reason of an error, for a FRAME_ERROR reply, without the name of the code: "type 1, all octets = <<>>:
+  // The reason for the error, for a FRAME_ERROR reply, without the name of the code: "type 1, all octets = <<>>:
   // {frame_too_large,9000,4088}". Empty without an error.
   const std::string& error() const { return error_; }
 
@@ -84,7 +84,7 @@ class FrameReader {
   enum class State : std::uint8_t {
     between_frames,  // nothing is buffered; the input begins with a frame
     buffering,       // the start of a frame is buffered
-    frame_in_use,    // the caller uses a frame that lies in the buffer
+    frame_in_use,    // the caller uses a frame that is stored in the buffer
     in_body,         // within a body frame
     failed,
   };

@@ -26,7 +26,7 @@ inline constexpr TextProperty kTextProperties[] = {{"content_type", &amqp::Prope
                                                    {"app_id", &amqp::Properties::app_id},
                                                    {"cluster_id", &amqp::Properties::cluster_id}};
 
-// Sets the properties that the map names, except the headers. Returns an error text; empty: none.
+// Sets the properties that the map names, except the headers. Returns an error message, or an empty string on success.
 std::string overwrite_properties(const JsonMap& map, amqp::Properties& properties);
 
 }  // namespace warren

@@ -64,7 +64,8 @@ struct Value {
                    std::int64_t, float, double, Decimal, LongStr, ByteArray, Timestamp, Array, Table>;
   Variant data;
 
-  // Out of line, because every source that includes this would instantiate the variant's functions.
+  // The special members are defined out of line, because otherwise every source file that includes this header would
+  // instantiate the variant's functions.
   Value();
   Value(const Value& other);
   Value(Value&& other) noexcept;
@@ -118,15 +119,16 @@ enum class DecodeError : std::uint8_t {
   too_deep,     // deeper than limits::kTableDepthMax
 };
 
-// The text of an error for DecodeError::too_deep. `what`: a plural, such as "headers".
+// Returns the error message for DecodeError::too_deep. `what` is a plural noun, such as "headers".
 std::string too_deep_text(std::string_view what);
 
 // Decodes the body of a table, without its u32 length. `depth` counts the enclosing tables and arrays.
 Result<Table, DecodeError> decode_table(std::string_view body, int depth = 0);
 
-// Returns the first value of that name in the body of a table, and decodes no other one. None for an invalid table.
+// Returns the first value with this name in an encoded table, without decoding the other values. Returns nullopt if the
+// name is missing or the table is invalid.
 std::optional<Value> find_in_table(std::string_view body, std::string_view name);
-// Does the same for a long string, without a copy. None also if the value has another type.
+// Like find_in_table(), but returns a view of a long string. Also returns nullopt if the value has another type.
 std::optional<std::string_view> find_text_in_table(std::string_view body, std::string_view name);
 
 // Appends the entries in the body of a table, except those of that name. Requires: a valid table.

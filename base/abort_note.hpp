@@ -1,4 +1,4 @@
-// Tells the report of an abort what the thread was working on.
+// Lets a thread describe what it is working on, for the report that is written when the process aborts.
 #pragma once
 
 #include <string>
@@ -6,16 +6,16 @@
 
 namespace warren {
 
-// Is the current note of its thread from its construction to its destruction. Requires: notes end in the reverse order
-// of their construction, as local variables do.
+// Describes the current work of its thread, from construction to destruction. Requires: notes are destroyed in the
+// reverse order of their construction, as local variables are.
 class AbortNote {
  public:
   AbortNote(const AbortNote&) = delete;
   AbortNote& operator=(const AbortNote&) = delete;
 
-  // Null: this thread has none.
+  // Returns this thread's innermost note, or null if there is none.
   static const AbortNote* current() { return current_; }
-  // Is called only when the process is about to end, perhaps with broken invariants.
+  // Returns the description. Called only when the process is about to abort, so invariants may be broken.
   virtual std::string text() const = 0;
 
  protected:

@@ -1,4 +1,4 @@
-// Chooses which connection gives way when too many have not logged in yet.
+// Chooses which connection to evict when too many are still unauthenticated.
 #pragma once
 
 #include <cstddef>
@@ -10,29 +10,29 @@
 
 namespace warren {
 
-// Connections by client address. The busiest address gives way first, so that one client cannot push the others out.
-// Every call takes logarithmic time.
+// Tracks unauthenticated connections by client address. The address with the most connections is evicted first, so that
+// one client cannot push the others out. Every call takes logarithmic time.
 class Crowd {
  public:
   std::size_t size() const { return addresses_.size(); }
   bool empty() const { return addresses_.empty(); }
 
-  // A higher number means a younger connection. Requires: it is not in the crowd.
+  // Adds a connection. A higher number means a newer connection. Requires: the connection was not added yet.
   void add(std::uint64_t connection, const std::string& address);
-  // Ignores an unknown connection.
+  // Removes a connection. Does nothing if it is unknown.
   void remove(std::uint64_t connection);
-  // Returns the oldest connection of the addresses that have the most. Requires: !empty().
+  // Returns the oldest connection of the addresses with the most connections. Requires: !empty().
   std::uint64_t first_to_evict() const { return ranks_.begin()->second; }
 
  private:
   using Connections = std::set<std::uint64_t>;
-  // The negative number of an address's connections, and its oldest one.
+  // Sort key of an address: its negated connection count, and its oldest connection.
   using Rank = std::pair<std::ptrdiff_t, std::uint64_t>;
 
   static Rank rank_of(const Connections& connections) { return {-std::ssize(connections), *connections.begin()}; }
 
   std::map<std::uint64_t, std::string> addresses_;
-  std::map<std::string, Connections> by_address_;  // none is empty
+  std::map<std::string, Connections> by_address_;  // no entry is empty
   std::set<Rank> ranks_;                           // one for each address
 };
 

@@ -12,14 +12,14 @@
 
 namespace warren {
 
-// Each item has a weight, such as its bytes. When their sum exceeds the limit, the heaviest source loses its newest
-// item. So a source that floods the queue harms only itself.
+// Each item has a weight, such as its size in bytes. When the total weight exceeds the limit, the newest item of the
+// heaviest source is dropped, so a source that floods the queue harms only itself.
 template <class Item>
 class FairQueue {
  public:
   explicit FairQueue(std::size_t weight_max) : weight_max_(weight_max) {}
 
-  // Returns the items that were dropped, among which the new one may be.
+  // Adds an item. Returns the items that were dropped to stay within the limit, which may include the new one.
   [[nodiscard]] std::vector<Item> push(const std::string& source, Item item, std::size_t weight) {
     Line& line = lines_[source];
     line.items.push_back({std::move(item), weight});
@@ -42,7 +42,8 @@ class FairQueue {
     return *pop_if([](const std::string&) { return true; });
   }
 
-  // Returns the oldest item of the next source for which may_go(source) is true; none: there is no such source.
+  // Removes and returns the oldest item of the next source for which may_go(source) is true, or nullopt if there is no
+  // such source.
   template <class MayGo>
   std::optional<Item> pop_if(const MayGo& may_go) {
     auto next = lines_.upper_bound(last_source_);
@@ -79,9 +80,9 @@ class FairQueue {
   }
 
   const std::size_t weight_max_;
-  Lines lines_;  // by source; none is empty
+  Lines lines_;  // by source; no line is empty
   std::string last_source_;
-  std::size_t weight_ = 0;  // of all lines
+  std::size_t weight_ = 0;  // total weight of all lines
   std::size_t size_ = 0;
 };
 

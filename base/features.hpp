@@ -10,12 +10,12 @@
 
 namespace warren {
 
-// Zero only in a catalog that has no members yet.
+// A feature level. Zero only in a catalog that has no members yet.
 using FeatureLevel = std::uint16_t;
 // The level of the first version. It never changes.
 inline constexpr FeatureLevel kFirstFeatureLevel = 1;
-// The lowest level of a process that this version works with: that of the previous release. The committed level can
-// still be lower, because it rises only when every member has started.
+// The lowest feature level of a peer that this version works with, which is the level of the previous release. The
+// committed level can still be lower, because it rises only when every member has started.
 inline constexpr FeatureLevel kOldestPeerLevel = 3;
 // The level of this version. Code takes it from NodeIdentity, so that tests can run nodes of different levels.
 inline constexpr FeatureLevel kFeatureLevel = 4;
@@ -31,44 +31,47 @@ struct Feature {
 // A stored log may contain entries from before any of these, which peers have applied under the old rules. So these
 // switches stay for as long as such data can be opened.
 
-// Without it, a conversion can end the election of a mirrored classic queue in favour of a damaged copy.
+// Without this feature, a conversion can end the election of a mirrored classic queue in favour of a damaged replica.
 inline constexpr Feature kGuardedConversions = {
     "guarded_conversions", 2,
     "after a restart or failover, a mirrored queue can be converted only if a mirror is in sync"};
 
-// Without it, a node that returns after an election loses the messages that the winner has lacked.
+// Without this feature, a node that returns after an election loses the messages that the winner lacked.
 inline constexpr Feature kRetainedReplicas = {
     "retained_copies", 2, "a node keeps its replica of a queue until the owner has compared it and no longer needs it"};
 
-// Without it, the delay of retries can be set only by queue arguments.
+// Without this feature, the retry delay can be set only by queue arguments.
 inline constexpr Feature kRetryPolicies = {"retry_policies", 3, "policies can set the retry delay of quorum queues"};
 
-// Without it, removing a node updates all queues that have retained its replica in one step.
+// Without this feature, removing a node updates all queues that have retained its replica in one step.
 inline constexpr Feature kGradualRemovals = {
     "gradual_removals", 3, "forget_cluster_node releases the retained replicas of many queues in several steps"};
 
-// Without it, policies cannot turn deduplication on, and a queue that asks for it can be partitioned.
+// Without this feature, policies cannot turn deduplication on, and a queue that asks for deduplication can be
+// partitioned.
 inline constexpr Feature kDeduplication = {
     "deduplication", 3, "queues can drop publishes whose deduplication key they have already accepted"};
 
-// Without it, a mirror that enters the in-sync set after its owner was marked down does not take over.
+// Without this feature, a mirror that enters the in-sync set after its owner was marked down does not take over.
 inline constexpr Feature kLateFailovers = {
     "late_failovers", 3, "a mirror that finishes synchronizing just as its owner fails takes over the queue"};
 
-// Without it, publishes to a quorum queue or stream that has never had a second member fail at once when its node
-// crashes.
+// Without this feature, publishes to a quorum queue or stream that has never had a second member fail at once when its
+// node crashes.
 inline constexpr Feature kSoleMemberWaits = {
     "sole_member_waits", 3, "publishes to a quorum queue or stream with a single replica wait for its node to restart"};
 
-// Without it, a queue that asks for deduplication is never partitioned, even if it is imported with partitions.
+// Without this feature, a queue that asks for deduplication is never partitioned, even if it is imported with
+// partitions.
 inline constexpr Feature kImportedPartitions = {
     "imported_partitions", 4, "imports and restores keep the partitions of a queue that ignores deduplication"};
 
-// Without it, a name gets no policy that comes after about 2 ms of searching, which 500 ordinary patterns take.
+// Without this feature, the search for a name's policy stops after about 2 ms (500 ordinary patterns), and later
+// policies do not apply.
 inline constexpr Feature kFullPolicySearch = {"full_policy_search", 4,
                                               "a queue gets its policy however many other policies come first"};
 
-// Without it, no queue is marked as having its type from a default.
+// Without this feature, queues do not record that their type came from a default.
 inline constexpr Feature kDefaultTypeMarks = {
     "default_type_marks", 4, "a queue that is a quorum queue by default keeps what a classic queue would keep"};
 
@@ -76,42 +79,43 @@ inline constexpr Feature kDefaultTypeMarks = {
 //
 // Delete these switches, and the code for their absence, when kOldestPeerLevel reaches their level.
 
-// Without it, no generation is marked as used, so the winner of a split brain is chosen as in version 0.6.0.
+// Without this feature, no generation is marked as used, so the winner of a split brain is chosen as in version 0.6.0.
 inline constexpr Feature kUsedSideWins = {"used_side_wins", 4,
                                           "after a split brain, a side that clients have used wins over an idle one"};
 
-// Without it, the catalog also records what version 0.6.0 needs to find its divergent messages when it loses a split
-// brain (broker/catalog/previous_release.hpp).
+// Without this feature, the catalog also records what version 0.6.0 needs to find its divergent messages when it loses
+// a split brain (broker/catalog/previous_release.hpp).
 inline constexpr Feature kWholeReplicas = {
     "whole_replicas", 4,
     "after a split brain, every durable queue that the winner lacks is declared again for the loser's messages"};
 
-// Without it, moved messages travel as migrated ones, which a queue with drop-head refuses behind newer messages.
+// Without this feature, moved messages travel as migrated ones, which a queue with drop-head refuses behind newer
+// messages.
 inline constexpr Feature kGuardedMoves = {
     "guarded_moves", 4, "move_messages and redrive fill a queue with a length limit up to that limit"};
 
-// Without it, a requeue that the broker causes counts towards the delivery limit of a quorum queue.
+// Without this feature, a requeue that the broker causes counts towards the delivery limit of a quorum queue.
 inline constexpr Feature kUncountedRequeues = {
     "uncounted_requeues", 4, "a connection that the broker closes does not use up the delivery limit of its messages"};
 
-// Without it, a deduplication key lasts until its expired message reaches the head of the queue.
+// Without this feature, a deduplication key lasts until its expired message reaches the head of the queue.
 inline constexpr Feature kKeyDeadlines = {"key_deadlines", 4,
                                           "a deduplication key without a window ends when its message expires"};
 
-// Without it, connections to nodes of version 0.6.0 are accepted, and are not encrypted.
+// Without this feature, connections to nodes of version 0.6.0 are accepted, and are not encrypted.
 inline constexpr Feature kEncryptedPeers = {"encrypted_peers", 4,
                                             "a peer that cannot encrypt its connections is refused"};
 
-// Without it, a federation policy does not record who has set it.
+// Without this feature, a federation policy does not record its author.
 inline constexpr Feature kPolicyAuthors = {
     "policy_authors", 4, "a policymaker's federation policy reads other vhosts only with that user's permissions"};
 
-// Without it, queues cannot be updated, paused or limited to a rate, and only quorum queues count deliveries.
+// Without this feature, queues cannot be updated, paused or limited to a rate, and only quorum queues count deliveries.
 inline constexpr Feature kQueueControls = {
     "queue_controls", 4, "update_queue, pause_queue, x-delivery-rate, and delivery limits on classic queues"};
 
-// The command list_feature_flags shows these. The rows without a name in the code are always in use, because every peer
-// has them (kOldestPeerLevel).
+// All features, as list_feature_flags shows them. The rows without a named constant are always enabled, because every
+// peer supports them (kOldestPeerLevel).
 inline constexpr Feature kFeatures[] = {
     {"first_level", kFirstFeatureLevel, "all features of the first release of Warren"},
     {"shared_bodies", 2,
@@ -145,15 +149,15 @@ inline constexpr Feature kFeatures[] = {
     kQueueControls,
 };
 
-// Tells an operator why a node whose level is below the committed one cannot be a member, and what to do. `node`: a
-// phrase.
+// Returns the error message for a node whose feature level is below the committed one, with a suggested fix. `node` is
+// a phrase that names the node.
 inline std::string outdated_node_text(std::string_view node, FeatureLevel own, FeatureLevel committed) {
   return std::string(node) + " has feature level " + std::to_string(own) + ", but the cluster has committed level " +
          std::to_string(committed) +
          "; install a version that supports that level; a downgrade is no longer possible (docs/guides/upgrading.md)";
 }
 
-// Tells an operator why a process below kOldestPeerLevel is refused, and what to do.
+// Returns the error message for a peer below kOldestPeerLevel, with a suggested fix.
 inline std::string unsupported_peer_text(std::string_view node) {
   return "node " + std::string(node) +
          " runs a version older than Warren 0.6.0, which cannot be in one cluster with this version. For a rolling "

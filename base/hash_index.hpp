@@ -66,7 +66,7 @@ class HashIndex {
   static constexpr std::size_t kKeptSlots = 1024;
   static constexpr std::size_t kPrefetchedSlots = 16;
 
-  // Records are scattered over the heap, so a scan would wait for the memory at each.
+  // Records are scattered over the heap, so without prefetching a scan would miss the cache at each one.
   [[gnu::always_inline]] static void prefetch(const Slot& slot) {
     constexpr std::size_t kCacheLineBytes = 64;
     constexpr std::size_t kBytes = std::min(sizeof(Record), 3 * kCacheLineBytes);

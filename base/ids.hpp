@@ -9,7 +9,7 @@
 
 namespace warren {
 
-// Zero means "none".
+// A strongly typed identifier. Zero means "none".
 template <class Kind, class Number>
 struct Id {
   Number value{};
@@ -27,7 +27,7 @@ using ExchangeId = Id<struct ExchangeKind, std::uint64_t>;  // assigned by the c
 using VhostId = Id<struct VhostKind, std::uint32_t>;        // assigned by the catalog, never reused
 using BodyId = Id<struct BodyKind, std::uint64_t>;          // a body stored on its own; assigned by a shard
 using Epoch = Id<struct EpochKind, std::uint64_t>;          // one ownership term of a queue
-using Revision = Id<struct RevisionKind, std::uint64_t>;    // of the catalog; grows by one per applied command
+using Revision = Id<struct RevisionKind, std::uint64_t>;    // catalog revision; grows by one per applied command
 using Position = std::uint64_t;                             // number of a message in its queue, always growing
 using ShardIndex = std::uint16_t;
 using ChannelNumber = std::uint16_t;

@@ -1,7 +1,7 @@
 // Limits on input, memory and message sizes. Static assertions check how they relate.
 //
 // A limit on one object protects nothing if a client can have any number of them. So each limit says under "Sum" what
-// bounds all of its objects together. Decision 57 has the parts of the memory watermark.
+// bounds all of its objects together. Decision 57 describes how the memory watermark is divided.
 #pragma once
 
 #include <cstddef>
@@ -9,16 +9,16 @@
 
 namespace warren::limits {
 
-// AMQP names and short strings (0-9-1 spec 4.2.5.3). Sum: that of the definitions or messages that have them.
+// AMQP names and short strings (0-9-1 spec 4.2.5.3). Sum: the limits on the definitions or messages that contain them.
 inline constexpr std::size_t kShortStringBytesMax = 255;
 inline constexpr std::size_t kReplyTextBytesMax = 255;
 
 // User names are part of store keys, whose size is limited. Sum: none, because only administrators add users.
 inline constexpr std::size_t kUserNameBytesMax = 128;
 inline constexpr std::size_t kUserTagsMax = 64;
-// The name of a user that a backend other than the catalog has accepted must fit into the property user_id.
+// The name of a user from an external authentication backend. It must fit into the user_id property.
 inline constexpr std::size_t kExternalNameBytesMax = 255;
-// If the node accepts OAuth 2 tokens, a client may send one before its login.
+// The size of an OAuth 2 token. If the node accepts tokens, an unauthenticated client may send this much.
 inline constexpr std::size_t kTokenBytesMax = 64 << 10;
 
 // The deduplication keys of one queue. Sum: Thresholds::key_bytes.
@@ -40,9 +40,9 @@ inline constexpr std::size_t kParametersMax = 10'000;        // per vhost
 inline constexpr std::size_t kDescriptionBytesMax = 4096;
 inline constexpr std::size_t kVhostTagsMax = 64;
 
-// Queues, exchanges and bindings that one command deletes. A further command deletes the rest.
+// The number of queues, exchanges and bindings that one catalog command deletes. Further commands delete the rest.
 inline constexpr std::size_t kRemovedPerCommandMax = 2000;
-// Queues that get other mirrors by one command, unless a node leaves them.
+// The number of queues whose mirrors one catalog command reassigns, except when a node leaves them.
 inline constexpr std::size_t kReassignedPerCommandMax = 500;
 
 // Nodes in the catalog.
@@ -54,12 +54,12 @@ inline constexpr std::uint32_t kFrameBytesMaxDefault = 131072;
 inline constexpr std::uint16_t kChannelsMaxDefault = 2047;
 inline constexpr std::uint16_t kHeartbeatDefault_s = 60;
 
-// The channels and consumers of a vhost have a part of the watermark. When other connections have used that up, each
-// one may still take this much. Sum: the limits on connections.
+// The channels and consumers of a vhost may use a share of the memory watermark. When other connections have used up
+// that share, each connection may still use this much. Sum: the limits on connections.
 inline constexpr std::size_t kOwnChannelBytes = 64 << 10;
 
-// Message bodies. Sum: incomplete, ready and unacked messages each have a part of the watermark, and the memory alarm
-// stops their publishers. A large body counts once, however many queues have it (decision 13).
+// Message bodies. Sum: incomplete, ready and unacked messages each get a share of the watermark, and the memory alarm
+// stops their publishers. A large body counts once, however many queues contain it (decision 13).
 inline constexpr std::uint64_t kBodyBytesCeiling = 512ull << 20;
 inline constexpr std::uint64_t kBodyBytesMaxDefault = 128ull << 20;
 
@@ -71,8 +71,8 @@ inline constexpr std::size_t kArgumentsMax = 1024;
 inline constexpr int kTableDepthMax = 64;
 
 // Each list that the broker adds to the headers of a message: the history in x-death, and the keys and queue names in a
-// trace message. Half of the default frame size, so that an ordinary message still fits into a frame. Sum: that of the
-// messages, whose headers count like their bodies.
+// trace message. Half of the default frame size, so that an ordinary message still fits into a frame. Sum: the limits
+// on messages, whose headers count like their bodies.
 inline constexpr std::size_t kAddedListBytesMax = 64 << 10;
 
 // Text from a request that an HTTP or gRPC response repeats, in one header or in an error message. Sum: a response has
@@ -91,27 +91,28 @@ inline constexpr std::size_t kOutputHighWaterBytes = 256 << 10;
 inline constexpr std::size_t kOutputBytesMax = 16 << 20;
 inline constexpr std::size_t kOutputInAlarmBytesMax = 4 * kOutputHighWaterBytes;
 
-// A connection with no more unacked deliveries never waits for its vhost's share (session/checks/held_memory.hpp). Sum:
-// the limits on connections.
+// A connection with at most this many unacked deliveries is never throttled by its vhost's share
+// (session/checks/held_memory.hpp). Sum: the limits on connections.
 inline constexpr std::size_t kOrdinaryUnackedMax = 1024;
 
-// A consumer of a partitioned queue costs as much as one for each partition. A connection may have this many of those,
-// which take about 15 MB. Sum: the part of the watermark for channels and consumers.
+// Subscriptions to partitions per connection, which take about 15 MB at this limit. A consumer of a partitioned queue
+// needs one subscription per partition. Sum: the watermark's share for channels and consumers.
 inline constexpr std::size_t kPartitionSubscriptionsMax = 32'768;
 
 // Bytes of deliveries that a queue may have in flight to one consumer. Sum: the consumers of a session that is
 // backlogged get no more (decision 57).
 inline constexpr std::int64_t kConsumerWindowBytes = 256 << 10;
-// A consumer whose deliveries wait for another node may borrow this much more, and a shard lends to this many of them.
+// The extra window that a consumer may borrow while its deliveries wait for another node, and the number of consumers
+// per shard that may borrow at a time.
 inline constexpr std::int64_t kWindowLoanBytes = 1 << 20;
 inline constexpr int kWindowLoansMax = 12;
 // Added to the body size when a delivery is counted against the window.
 inline constexpr std::int64_t kDeliveryOverheadBytes = 64;
-// Longer properties count against a second window of the same size.
+// Message properties above this size count against a second window of the same size as the consumer's window.
 inline constexpr std::size_t kShortPropertiesBytesMax = 1024;
 
 // Bytes of commands that one channel defers while it waits for a response. Beyond it the session stops reading from its
-// socket. Sum: this counts for the whole connection, so the limits on connections.
+// socket. Sum: the limits on connections, because this limit applies to the whole connection.
 inline constexpr std::size_t kDeferredBytesMax = 256 << 10;
 
 // Bytes of publishes that a shard may have in flight to another shard. Beyond it the sessions of publishers stop
@@ -119,8 +120,8 @@ inline constexpr std::size_t kDeferredBytesMax = 256 << 10;
 // and the memory alarm. Dead letters have no publisher, and have their own credit.
 inline constexpr std::int64_t kPublishWindowBytes = 8 << 20;
 
-// Bytes of deliveries and catch-up that a shard may have in flight to another node: at first, and on a fast link.
-// Sum: one window for each shard and node. The reads of catch-ups have a part of the watermark (CatchUpBudget).
+// Bytes of deliveries and catch-up that a shard may have in flight to another node: at first, and on a fast link. Sum:
+// one window for each shard and node. The reads of catch-ups get a share of the watermark (CatchUpBudget).
 inline constexpr std::int64_t kBulkWindowBytes = 512 << 10;
 inline constexpr std::int64_t kBulkWindowBytesMax = 16 << 20;
 

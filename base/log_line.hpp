@@ -1,4 +1,4 @@
-// A line of the node's log. State machines name what they report; server/log writes it.
+// A line of the node's log. State machines produce these lines, and server/log writes them.
 #pragma once
 
 #include <array>
@@ -13,7 +13,7 @@ namespace warren {
 
 enum class LogLevel : std::uint8_t { debug, info, notice, warning, error, critical, none };
 
-// The subject of a line. Operators set the level of each (log.CATEGORY.level).
+// The category of a log line. Operators can set the level of each category (log.CATEGORY.level).
 enum class LogCategory : std::uint8_t { general, connection, channel, queue, mirroring, federation, raft };
 inline constexpr std::size_t kLogCategories = 7;
 
@@ -28,7 +28,7 @@ constexpr std::string_view name_of(LogCategory category) {
   return kNames[static_cast<std::size_t>(category)];
 }
 
-// Something that one line reports, and that an operator must not miss. `doctor` repeats these lines.
+// A problem that is logged only once, but that an operator must not miss. `doctor` repeats these lines.
 enum class LastingFault : std::uint8_t {
   none,
   data_damaged,
@@ -44,7 +44,7 @@ enum class LastingFault : std::uint8_t {
 };
 
 struct LogLine {
-  // Converts a text, because most lines are informational and general.
+  // Converts implicitly from a string, because most lines have the level `info` and the category `general`.
   template <class Text>
   requires std::is_convertible_v<Text, std::string> LogLine(Text&& what, LogLevel how = LogLevel::info,
                                                             LogCategory about = LogCategory::general)
@@ -53,10 +53,10 @@ struct LogLine {
   std::string text;
   LogLevel level;
   LogCategory category;
-  std::string pid = {};         // of a connection, as list_connections prints it without the node: "<0.17.0>"
-  std::string connection = {};  // its name: "127.0.0.1:41234 -> 127.0.0.1:5672"
+  std::string pid = {};         // the connection's pid, as in list_connections without the node: "<0.17.0>"
+  std::string connection = {};  // the connection's name: "127.0.0.1:41234 -> 127.0.0.1:5672"
   LastingFault fault = LastingFault::none;
-  bool ignores_levels = false;  // it is written although the levels of its category or an output are higher
+  bool ignores_levels = false;  // write the line regardless of the configured log levels
 };
 
 inline LogLine fault_line(LastingFault fault, std::string text, LogLevel level = LogLevel::error) {

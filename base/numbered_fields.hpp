@@ -29,7 +29,7 @@ namespace warren {
 using FieldNumber = std::uint8_t;
 inline constexpr std::size_t kFieldHeaderBytes = sizeof(FieldNumber) + sizeof(std::uint32_t);
 
-// Returns the integer in an id.
+// Returns the integer value of a number or an id.
 template <std::unsigned_integral Number>
 constexpr Number plain_number(Number number) {
   return number;
@@ -39,7 +39,7 @@ constexpr Number plain_number(Id<Kind, Number> id) {
   return id.value;
 }
 
-// Returns false for an unknown tag or an invalid record.
+// Decodes a tagged message. Returns false for an unknown tag or an invalid record.
 template <class... Contents>
 bool read_message(std::string_view bytes, std::variant<Contents...>& message);
 
@@ -149,7 +149,7 @@ class NumberedReader {
     number(field, byte);
     value = byte != 0;
   }
-  // Fails for values above `last`.
+  // Reads a one-byte enumeration. Fails for values above `last`.
   template <class Choice>
   void choice(FieldNumber field, Choice& value, Choice last) {
     auto byte = static_cast<std::uint8_t>(value);
@@ -165,7 +165,7 @@ class NumberedReader {
   void texts(FieldNumber field, std::vector<std::string>& values) {
     for (; seek(field); advance()) values.emplace_back(bytes_);
   }
-  // Fails for more than `count_max` numbers, and for an id that is zero.
+  // Reads integers or ids. Fails for more than `count_max` of them, and for an id that is zero.
   template <class Number>
   void numbers(FieldNumber field, std::vector<Number>& values, std::size_t count_max) {
     using Integer = decltype(plain_number(Number()));
@@ -179,7 +179,7 @@ class NumberedReader {
     }
     advance_past(field);
   }
-  // Fails at an invalid record, and when there are more than `count_max`.
+  // Reads nested records. Fails at an invalid record, and if there are more than `count_max`.
   template <class Record>
   void records(FieldNumber field, std::vector<Record>& values, std::size_t count_max) {
     for (; seek(field); advance()) {
@@ -197,7 +197,7 @@ class NumberedReader {
     if (!inner.finish()) return fail();
     advance_past(field);
   }
-  // Fails if the field is missing, since no alternative is the default.
+  // Reads a tagged message. Fails if the field is missing, because no alternative is the default.
   template <class... Contents>
   void message(FieldNumber field, std::variant<Contents...>& value) {
     if (!seek(field) || !read_message(bytes_, value)) return fail();
@@ -247,8 +247,8 @@ class NumberedReader {
 
  private:
   std::string_view left_;
-  std::string_view bytes_;  // of the current field
-  FieldNumber number_ = 0;  // of the current field, or of the last one
+  std::string_view bytes_;  // content of the current field
+  FieldNumber number_ = 0;  // number of the current field, or of the last one
   bool has_field_ = false;
   bool valid_ = true;
 };

@@ -1,13 +1,13 @@
-// A std::variant that is copied, moved and destroyed by code of one source.
+// A std::variant whose copy, move and destruction are compiled in only one source file.
 //
 // For a variant of n alternatives, libstdc++ instantiates about n * n / 2 functions for each of these operations, in
-// every source that uses it (decision 22). The header of a large variant has instead
+// every source file that uses it (decision 22). The header of a large variant therefore declares
 //
 //   using CommandVariant = std::variant<...>;
 //   using Command = OutOfLine<CommandVariant>;
 //
-// and, outside its namespace, `extern template struct warren::OutOfLine<CommandVariant>;`. One source repeats that line
-// without `extern`. std::visit, std::get_if and std::holds_alternative accept the result.
+// and, outside its namespace, `extern template struct warren::OutOfLine<CommandVariant>;`. One source file repeats that
+// line without `extern`. std::visit, std::get_if and std::holds_alternative accept the result.
 #pragma once
 
 #include <concepts>

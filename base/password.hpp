@@ -12,10 +12,10 @@ namespace warren {
 inline constexpr std::string_view kPasswordSha256 = "rabbit_password_hashing_sha256";
 inline constexpr std::string_view kPasswordSha512 = "rabbit_password_hashing_sha512";
 inline constexpr std::string_view kPasswordMd5 = "rabbit_password_hashing_md5";
-// A slow hash, which RabbitMQ does not have: PBKDF2-HMAC-SHA256 of a fast hash, which is one of those above.
+// A slow hash that RabbitMQ does not support: PBKDF2-HMAC-SHA256 applied to one of the fast hashes above.
 inline constexpr std::string_view kPasswordPbkdf2 = "warren_password_hashing_pbkdf2_sha256";
 
-// Iterations of new slow hashes, and the most that a valid one has.
+// The iteration count of new slow hashes, and the maximum that a valid hash may specify.
 inline constexpr std::uint32_t kPbkdf2Iterations = 600'000;
 inline constexpr std::uint32_t kPbkdf2IterationsMax = 2'000'000;
 using SlowHashSalt = std::array<std::uint32_t, 4>;
@@ -28,11 +28,11 @@ std::string hash_password(std::string_view password, std::uint32_t salt);
 std::string slow_hash_of(std::string_view fast_hash, const SlowHashSalt& salt,
                          std::uint32_t iterations = kPbkdf2Iterations);
 
-// Both are false for a hash that is not valid.
+// Classify a password hash. Both functions return false for an invalid hash.
 bool is_fast_hash(std::string_view hash);
 bool is_slow_hash(std::string_view hash);
 
-// Returns one of the names above, or nothing for a hash that is not valid. The length of the hash shows the algorithm.
+// Returns the name of the hash's algorithm, which follows from its length, or an empty string for an invalid hash.
 std::string_view hashing_algorithm(std::string_view hash);
 
 // Returns whether the hash, of any of the algorithms, belongs to this password, in constant time. An empty password and

@@ -18,16 +18,16 @@ void release(void* memory, std::size_t bytes);
 // Requires: `bytes` is the size that was allocated, and at most `new_bytes`.
 void* grow(void* memory, std::size_t bytes, std::size_t new_bytes);
 
-// Long blocks that are released can stay as *spares* for later allocations: the system takes longer to provide fresh
-// pages than to fill them. Call this periodically. It frees the spares that have been unused since the last call, and
-// limits the sum of all. Before the first call there are none. Thread-safe.
+// Large released blocks can be kept as *spares* for later allocations, because the system takes longer to provide fresh
+// pages than to fill them. Call this periodically: it frees the spares that have been unused since the last call, and
+// limits their total size to `bytes_max`. No spares are kept before the first call. Thread-safe.
 void trim_spares(std::size_t bytes_max);
 
 // Returns the bytes allocated and not yet released, over all threads. Thread-safe; the value may be slightly out of
 // date.
 std::int64_t live_bytes();
 
-// For standard containers that have a node per message.
+// A pool allocator for standard containers that allocate one node per message.
 template <class Item>
 struct Allocator {
   using value_type = Item;

@@ -17,7 +17,7 @@ std::string write_record(const Record& record) {
   return bytes;
 }
 
-// Its counterpart is read_message().
+// Encodes a tagged message. read_message() decodes it.
 template <class... Contents>
 std::string write_message(const std::variant<Contents...>& message) {
   std::string bytes;

@@ -87,7 +87,7 @@ std::unique_ptr<Object, void (*)(Object*)> owned(Object* object, void (*free)(Ob
 
 void Regex::Free::operator()(pcre2_real_code_8* code) const { pcre2_code_free(code); }
 
-// Each point to which a search may return has a copy of all groups, and large copies need fresh memory.
+// Each point to which a search may return keeps a copy of all groups, and large copies need fresh memory.
 Regex::Regex(Code code, std::string_view pattern)
     : code_(std::move(code)),
       pattern_(pattern),

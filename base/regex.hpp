@@ -14,20 +14,20 @@ struct pcre2_real_code_8;
 
 namespace warren {
 
-// The limits count work and bytes, never time, so that all nodes get the same results. Work is in the units of
-// WorkBudget, and counts against all budgets of the thread.
+// A compiled regular expression. Its limits count work and bytes, never time, so that all nodes get the same results.
+// Work is measured in the units of WorkBudget, and counts against all budgets of the thread.
 class Regex {
  public:
   static constexpr std::size_t kPatternBytesMax = 4096;
   static constexpr std::size_t kNameBytesMax = 1024;
-  // The work of one search, from all positions of the name together: about 1 ms.
+  // The work limit of one search, summed over all start positions in the name: about 1 ms.
   static constexpr std::int64_t kSearchUnitsMax = 100'000;
 
   // Returns an error message for an invalid pattern. Names are bytes: (*UTF) and (*UCP) are invalid, because the work
   // that they cause cannot be counted.
   static Result<Regex, std::string> compile(std::string_view pattern);
-  // For new definitions: also returns an error for a pattern whose search time grows exponentially with the name. Takes
-  // some milliseconds at most.
+  // Like compile(), but also rejects a pattern whose search time grows exponentially with the length of the name. Use
+  // it for new definitions. Takes a few milliseconds at most.
   static Result<Regex, std::string> parse(std::string_view pattern);
 
   // Returns whether the pattern matches anywhere in the name. False for names longer than kNameBytesMax, and for a
@@ -52,9 +52,9 @@ class Regex {
 
   Code code_;
   std::string pattern_;
-  std::int64_t item_units_;      // of trying one item of the pattern
-  std::int64_t skip_units_;      // of passing over the alternatives of a group, at most
-  std::int64_t property_count_;  // of the escapes \p and \P in the pattern, at most
+  std::int64_t item_units_;      // work to try one item of the pattern
+  std::int64_t skip_units_;      // upper bound of the work to skip the alternatives of a group
+  std::int64_t property_count_;  // upper bound of the number of \p and \P escapes in the pattern
 };
 
 }  // namespace warren

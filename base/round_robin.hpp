@@ -1,18 +1,18 @@
-// Gives waiting objects one turn after the other.
+// Round-robin scheduling of waiting objects.
 #pragma once
 
 #include <set>
 
 namespace warren {
 
-// The turns go round in the order of the ids, so an object that asks again comes after all that are waiting.
+// Turns rotate in the order of the ids, so an object that is added again comes after all others that are waiting.
 template <class Id>
 class RoundRobin {
  public:
   bool empty() const { return waiting_.empty(); }
-  // Has no effect if it is waiting already.
+  // Adds an object. Has no effect if it is already waiting.
   void add(Id id) { waiting_.insert(id); }
-  // Removes the one whose turn it is. Requires: !empty().
+  // Removes and returns the id whose turn it is. Requires: !empty().
   Id take() {
     const auto later = waiting_.upper_bound(last_);
     last_ = waiting_.extract(later == waiting_.end() ? waiting_.begin() : later).value();

@@ -1,4 +1,4 @@
-// A password or another secret text, which cannot get into a log line or an error text by mistake.
+// A password or other secret string that cannot end up in a log line or an error message by mistake.
 #pragma once
 
 #include <fmt/core.h>
@@ -11,15 +11,15 @@
 
 namespace warren {
 
-// Overwrites its memory before it is freed. Copies are secrets, too. fmt and streams do not accept it.
+// A string that is wiped before its memory is freed, as are its copies. It cannot be printed with fmt or streams.
 class Secret {
  public:
   Secret() = default;
-  // Converts a text, because that reveals nothing.
+  // Converts implicitly from a string, because that direction reveals nothing.
   template <std::convertible_to<std::string> Text>
   Secret(Text&& text) : text_(std::forward<Text>(text)) {}  // NOLINT(google-explicit-constructor)
   Secret(const Secret& other) = default;
-  // A short text is copied by a move, so the other one must be wiped.
+  // Moving a short string copies its bytes, so the source must be wiped.
   Secret(Secret&& other) noexcept : text_(std::move(other.text_)) { other.wipe(); }
   Secret& operator=(Secret other) noexcept {
     text_.swap(other.text_);
@@ -27,7 +27,7 @@ class Secret {
   }
   ~Secret() { wipe(); }
 
-  // For the code that uses the secret. Valid as long as this object.
+  // Returns the plain text, which is valid as long as this object.
   std::string_view reveal() const { return text_; }
   bool empty() const { return text_.empty(); }
 

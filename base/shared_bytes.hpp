@@ -1,4 +1,4 @@
-// Large runs of bytes that several objects and threads share, and that exist once in a process as far as possible.
+// Large byte buffers that objects and threads share. Equal contents are stored only once per process where possible.
 #pragma once
 
 #include <cstddef>
@@ -7,10 +7,10 @@
 
 namespace warren {
 
-// Owns memory of the pool. Only its creator writes to it, and only before it passes on a SharedBytesRef.
+// A buffer allocated from the pool. Only its creator writes to it, and only before passing on a SharedBytesRef.
 class SharedBytes {
  public:
-  // The contents are uninitialised.
+  // Allocates an uninitialised buffer.
   explicit SharedBytes(std::size_t bytes);
   SharedBytes(const SharedBytes&) = delete;
   SharedBytes& operator=(const SharedBytes&) = delete;
@@ -19,7 +19,7 @@ class SharedBytes {
   std::string_view view() const { return {data_, size_}; }
   char* data() { return data_; }
   std::size_t size() const { return size_; }
-  // Keeps the contents, which may get another address. Requires: `bytes` is at least size().
+  // Enlarges the buffer and keeps its contents, which may move to another address. Requires: `bytes` >= size().
   void grow(std::size_t bytes);
 
  private:
@@ -29,13 +29,15 @@ class SharedBytes {
 
 using SharedBytesRef = std::shared_ptr<const SharedBytes>;
 
-// Returns an object with these contents: one that is in memory already, or else a copy. The same contents reach a
-// process by many ways, as over several connections and from several records on disk, and only they show that.
+// Returns a buffer with these contents: one that is already in memory, or else a new copy. The same contents can reach
+// a process in many ways, such as over several connections or from several records on disk, and only a comparison of
+// the bytes detects that.
 //
-// The index is a cache of fixed size that keeps no contents alive. A miss costs a second copy and nothing else, so no
-// decision may depend on a hit. A call compares at most one candidate. Thread-safe.
+// The index is a fixed-size cache that keeps no buffer alive. A miss only costs a second copy, so no decision may
+// depend on a hit. A call compares at most one candidate. Thread-safe.
 SharedBytesRef intern_bytes(std::string_view contents);
-// Does the same for contents that have an object already: returns that one, unless an equal one is in memory.
+// Like the overload above, for contents that are already in a buffer. Returns `filled` unless an equal buffer is in
+// memory.
 SharedBytesRef intern_bytes(SharedBytesRef filled);
 // Lets intern_bytes() find an object that was filled in another way. Thread-safe.
 void offer_bytes(const SharedBytesRef& bytes);

@@ -12,15 +12,15 @@
 
 namespace warren {
 
-// Consists of a buffer, and of shared bytes that are *spliced* in between the bytes of that buffer. It keeps them
-// alive.
+// A buffer with shared byte runs *spliced* in between its own bytes. It keeps the shared runs alive.
 class SplicedBytes {
  public:
   SplicedBytes() = default;
-  // Implicit, because a buffer is such a sequence without splices.
+  // Implicit, because a plain buffer is a sequence without splices.
   SplicedBytes(ByteBuffer buffer) : buffer_(std::move(buffer)) {}
 
-  // The copied bytes. Those that are appended follow all splices so far. Requires: bytes before a splice stay.
+  // The buffer of copied bytes. Bytes appended to it follow all splices so far. Requires: the caller removes no bytes
+  // that precede a splice.
   ByteBuffer& buffer() { return buffer_; }
   const ByteBuffer& buffer() const { return buffer_; }
   // Appends bytes without copying them.
@@ -54,15 +54,15 @@ class SplicedBytes {
 
  private:
   struct Splice {
-    std::size_t offset = 0;     // it precedes this byte of the buffer
-    std::size_t sum_bytes = 0;  // of this splice and all earlier ones
+    std::size_t offset = 0;     // the splice precedes this byte of the buffer
+    std::size_t sum_bytes = 0;  // total size of this splice and all earlier ones
     SharedBytesRef bytes;
   };
 
   std::size_t spliced_bytes() const { return splices_.empty() ? 0 : splices_.back().sum_bytes; }
 
   ByteBuffer buffer_;
-  std::vector<Splice> splices_;  // their offsets do not fall
+  std::vector<Splice> splices_;  // sorted by offset
 };
 
 }  // namespace warren

@@ -9,7 +9,7 @@ namespace warren {
 // Monotonic milliseconds since an arbitrary start, for deadlines and intervals.
 using Instant = std::int64_t;
 
-// Seconds since 1970, for time stamps that users see.
+// Seconds since 1970, for timestamps that users see.
 using WallSeconds = std::int64_t;
 
 // Milliseconds since 1970, for deadlines that survive a restart.
@@ -17,7 +17,7 @@ using WallMs = std::int64_t;
 
 inline constexpr Instant kNever = std::numeric_limits<Instant>::max();
 
-// Both clocks. The driver reads them once per input.
+// A reading of the monotonic clock and the wall clock. The driver takes one per input.
 struct Now {
   Instant instant_ms = 0;
   WallSeconds wall_s = 0;

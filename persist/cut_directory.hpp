@@ -11,11 +11,11 @@
 
 namespace warren::persist {
 
-// The number of bytes that each file had, by name.
+// The size that each file had at that instant, by name.
 using FileEnds = std::map<std::string, std::uint64_t, std::less<>>;
 
-// Has only the files of `ends`, and each ends there. Every change returns an error. Requires: `directory` outlives
-// this.
+// A read-only view that contains only the files in `ends`, each truncated to the size given there. Every modification
+// returns an error. Requires: `directory` outlives this object.
 class CutDirectory final : public Directory {
  public:
   CutDirectory(Directory& directory, FileEnds ends) : directory_(directory), ends_(std::move(ends)) {}

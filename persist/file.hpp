@@ -12,13 +12,13 @@
 
 namespace warren::persist {
 
-// An open file. Used by one thread at a time, except that sync() and read() may run beside write().
+// An open file. Used by one thread at a time, except that sync() and read() may run concurrently with write().
 class File {
  public:
   virtual ~File() = default;
 
-  // Writes all bytes or returns an error; after an error an unknown part of the range has the new bytes. Not durable
-  // before sync().
+  // Writes all bytes or returns an error; after an error an unknown part of the range contains the new bytes. Not
+  // durable before sync().
   virtual IoResult write(std::uint64_t offset, std::string_view bytes) = 0;
   // Writes the pieces one after another, as write() does.
   virtual IoResult write_pieces(std::uint64_t offset, std::span<const std::string_view> pieces) {
@@ -37,8 +37,8 @@ class File {
   // Reads up to `bytes` bytes; fewer only at the end of the file.
   virtual Result<std::uint64_t, IoError> read(std::uint64_t offset, char* to, std::uint64_t bytes) = 0;
   virtual std::uint64_t size() const = 0;
-  // Takes disk space for these bytes in advance, which makes writing them cheaper. The file grows to include them, and
-  // its new bytes are zeros. Guarantees nothing and reports no errors.
+  // Allocates disk space for these bytes in advance, which makes writing them cheaper. The file grows to include them,
+  // and its new bytes are zeros. Guarantees nothing and reports no errors.
   virtual void preallocate(std::uint64_t offset, std::uint64_t bytes) {
     (void)offset;
     (void)bytes;
@@ -59,13 +59,13 @@ class Directory {
 
   // Opens an existing file.
   virtual Result<std::unique_ptr<File>, IoError> open(std::string_view name) = 0;
-  // Creates a file of this size, with allocated space and zeroed bytes, and syncs it: later writes neither grow the
+  // Creates a file of this size, with allocated space and zeroed bytes, and fsyncs it: later writes neither grow the
   // file nor fail for lack of space. Leaves no file behind after an error.
   virtual Result<std::unique_ptr<File>, IoError> create(std::string_view name, std::uint64_t bytes) = 0;
-  // Durable on return. Replaces `to`.
+  // Renames a file, replacing `to`. The change is durable on return.
   virtual IoResult rename(std::string_view from, std::string_view to) = 0;
   virtual IoResult remove(std::string_view name) = 0;
-  // All names, sorted.
+  // Returns the names of all files, sorted.
   virtual Result<std::vector<std::string>, IoError> list() = 0;
 };
 

@@ -15,7 +15,7 @@ enum class IoErrorKind : std::uint8_t {
   foreign,   // written by a newer version, or not by Warren: must not be changed
 };
 
-// `message` is one complete phrase for the log: "cannot write var/journal/0-12: No space left on device".
+// An I/O error. `message` is one complete phrase for the log: "cannot write var/journal/0-12: No space left on device".
 struct IoError {
   IoErrorKind kind = IoErrorKind::failed;
   std::string message;

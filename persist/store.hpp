@@ -14,7 +14,7 @@
 
 namespace warren::persist {
 
-// The numbers are on disk: never reuse one.
+// The tables of the store. The numbers are stored on disk: never reuse one.
 enum class StoreTable : std::uint8_t {
   meta = 1,     // schema, identity, counters, checkpoints: a few small records
   catalog = 2,  // durable definitions
@@ -25,7 +25,7 @@ enum class StoreTable : std::uint8_t {
 inline constexpr std::uint8_t kTableFirst = 1;
 inline constexpr std::uint8_t kTableLast = 5;
 
-// Keys are never empty.
+// The maximum size of a key. Keys are never empty.
 inline constexpr std::size_t kKeyBytesMax = 200;
 
 // Writes that are applied together or not at all. A later write to the same key wins.
@@ -35,7 +35,7 @@ struct StoreBatch {
     std::string key;
     SplicedBytes value;
   };
-  struct Erase {  // a missing key is no error
+  struct Erase {  // a missing key is not an error
     StoreTable table;
     std::string key;
   };
@@ -46,15 +46,15 @@ struct StoreBatch {
 };
 
 // Every value has a checksum over its table, key and bytes; the store never returns a value that does not match. One
-// thread at a time calls commit(). get() and scan() may run beside it on other threads, one call at a time each, and
-// see the state between two commits.
+// thread at a time calls commit(). get() and scan() may run concurrently with it on other threads, one call at a time
+// each, and see the state between two commits.
 class Store {
  public:
   virtual ~Store() = default;
 
-  // Durable on return. After an error nothing of the batch is applied.
+  // Applies the batch, which is durable on return. After an error, nothing of the batch is applied.
   virtual IoResult commit(const StoreBatch& batch) = 0;
-  // Returns false if the key does not exist, and IoErrorKind::corrupt if its value is damaged.
+  // Reads a value. Returns false if the key does not exist, and IoErrorKind::corrupt if its value is damaged.
   virtual Result<bool, IoError> get(StoreTable table, std::string_view key, ByteBuffer& value) = 0;
   // Visits keys from `from` on in order, until visit returns false. Skips damaged values and returns their number. The
   // views are valid during the visit; the visit must not call the store.

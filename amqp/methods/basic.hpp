@@ -75,7 +75,7 @@ struct BasicConsumeOk {
   }
 };
 
-// Both ways.
+// Sent by both client and server.
 struct BasicCancel {
   static constexpr MethodId id{60, 30};
   static constexpr std::string_view name = "basic.cancel";
@@ -90,7 +90,7 @@ struct BasicCancel {
   }
 };
 
-// Both ways.
+// Sent by both client and server.
 struct BasicCancelOk {
   static constexpr MethodId id{60, 31};
   static constexpr std::string_view name = "basic.cancel-ok";
@@ -215,7 +215,7 @@ struct BasicGetEmpty {
   }
 };
 
-// Both ways.
+// Sent by both client and server.
 struct BasicAck {
   static constexpr MethodId id{60, 80};
   static constexpr std::string_view name = "basic.ack";
@@ -280,7 +280,7 @@ struct BasicRecoverOk {
   static constexpr void fields(Self&, Visitor&) {}
 };
 
-// Both ways.
+// Sent by both client and server.
 struct BasicNack {
   static constexpr MethodId id{60, 120};
   static constexpr std::string_view name = "basic.nack";

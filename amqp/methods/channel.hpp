@@ -34,7 +34,7 @@ struct ChannelOpenOk {
   }
 };
 
-// Both ways.
+// Sent by both client and server.
 struct ChannelFlow {
   static constexpr MethodId id{20, 20};
   static constexpr std::string_view name = "channel.flow";
@@ -47,7 +47,7 @@ struct ChannelFlow {
   }
 };
 
-// Both ways.
+// Sent by both client and server.
 struct ChannelFlowOk {
   static constexpr MethodId id{20, 21};
   static constexpr std::string_view name = "channel.flow-ok";
@@ -60,7 +60,7 @@ struct ChannelFlowOk {
   }
 };
 
-// Both ways.
+// Sent by both client and server.
 struct ChannelClose {
   static constexpr MethodId id{20, 40};
   static constexpr std::string_view name = "channel.close";
@@ -79,7 +79,7 @@ struct ChannelClose {
   }
 };
 
-// Both ways.
+// Sent by both client and server.
 struct ChannelCloseOk {
   static constexpr MethodId id{20, 41};
   static constexpr std::string_view name = "channel.close-ok";

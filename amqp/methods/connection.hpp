@@ -139,7 +139,7 @@ struct ConnectionOpenOk {
   }
 };
 
-// Both ways.
+// Sent by both client and server.
 struct ConnectionClose {
   static constexpr MethodId id{10, 50};
   static constexpr std::string_view name = "connection.close";
@@ -158,7 +158,7 @@ struct ConnectionClose {
   }
 };
 
-// Both ways.
+// Sent by both client and server.
 struct ConnectionCloseOk {
   static constexpr MethodId id{10, 51};
   static constexpr std::string_view name = "connection.close-ok";

@@ -19,7 +19,8 @@ std::string erlang_float(double number);
 // Returns "all octets = <<..>>", or for more than 16 octets "first 16 octets = <<..>>".
 std::string octets_text(std::string_view payload);
 
-// As above, for a payload of which only the start is available: at least 16 bytes, or all.
+// Like the overload above, for a payload of which only the start is available. `start` must contain at least 16 bytes,
+// or the whole payload.
 std::string octets_text(std::string_view start, std::size_t payload_bytes);
 
 // Returns "cannot decode <<0,0>>" for arguments that do not decode, cut off to the length of a reply text. `arguments`

@@ -1,4 +1,4 @@
-// Precompiled for the sources of several modules, which include what they need themselves.
+// Precompiled header for several modules. Their source files still include everything that they need.
 #include <fmt/format.h>
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-// The values in requests and results, and their text (RFC 8259). Objects keep the order of their names.
+// JSON values for requests and results, with a parser and a writer (RFC 8259). Objects keep the order of their members.
 #pragma once
 
 #include <boost/json/value.hpp>
@@ -18,28 +18,29 @@ using JsonMap = boost::json::object;
 // Deeper nesting is rejected. Results wrap AMQP tables, which have up to 64 levels themselves.
 inline constexpr std::size_t kJsonDepthMax = 80;
 
-// The members of one object in JSON from a client. Boost.JSON's hash has a weak key, so crafted names make building an
-// object quadratic in their number.
+// The maximum number of members of one object in JSON from a client. Boost.JSON's hash has a weak key, so crafted names
+// would make building an object take quadratic time.
 inline constexpr std::size_t kJsonMembersMax = 2000;
 
-// Appends the value on one line. Invalid UTF-8 becomes U+FFFD, because names may have any bytes and JSON may not.
+// Appends the value on one line. Invalid UTF-8 becomes U+FFFD, because names may contain arbitrary bytes and JSON may
+// not.
 void write_json(const JsonValue& value, std::string& out);
 std::string to_json(const JsonValue& value);
 
-// Returns whether copying or writing the value takes more than about a millisecond. Takes less itself.
+// Returns whether copying or writing the value would take more than about a millisecond. The check itself takes less.
 bool is_long_json(const JsonValue& value);
 
-// Reads one value, which only white space may surround and a byte order mark precede. The last of several equal names
-// wins. An object with more than kJsonMembersMax members is an error. The error is text for people.
+// Parses one JSON value. Surrounding white space and a leading byte order mark are allowed. The last of several equal
+// names wins. An object with more than kJsonMembersMax members is an error. Errors are human-readable.
 Result<JsonValue, std::string> read_json(std::string_view text);
 // Like read_json(), without the limit on members. Only for JSON that a broker has written, such as rows and exported
 // definitions: it can contain AMQP tables, which the size of a frame bounds instead.
 Result<JsonValue, std::string> read_trusted_json(std::string_view text);
 
-// The value if it is a whole number of this range.
+// Returns the value if it is a whole number that fits the result type, and otherwise nullopt.
 std::optional<std::int64_t> integer_in(const JsonValue& value);
 
-// The value of a name if it has the expected type, else none, or an empty or false one.
+// These return the member `name` if it has the expected type, and otherwise nullopt, an empty value or false.
 std::optional<std::int64_t> integer_of(const JsonMap& map, std::string_view name);
 std::string_view text_of(const JsonMap& map, std::string_view name);
 bool flag_of(const JsonMap& map, std::string_view name);

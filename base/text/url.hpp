@@ -1,7 +1,7 @@
 // URLs, queries and percent-encoding (RFC 3986), as people and clients really write them.
 //
 // A character that the RFC wants escaped, such as a space, '[', '|' or UTF-8, stands for itself. So does '#': no URL
-// here has a fragment, and passwords have that character. Only url.cpp includes Boost.URL (decision 76).
+// here uses a fragment, and passwords may contain that character. Only url.cpp includes Boost.URL (decision 76).
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,7 @@
 
 namespace warren {
 
-// Replaces each %XX. Returns none if one is incomplete.
+// Decodes each %XX escape. Returns nullopt if an escape is incomplete.
 std::optional<std::string> decode_percent(std::string_view text);
 // Decodes a name or a value of a form, in which '+' is a space. If one escape is invalid, the client has not encoded
 // the text, and all escapes are kept.
@@ -28,7 +28,7 @@ struct QueryField {
   std::string_view name;
   std::string_view value;
 };
-// Removes the first field from a text such as "a=1&b=2", and returns views into that text.
+// Removes the first field from a query such as "a=1&b=2", and returns views into that query.
 QueryField take_query_field(std::string_view& query);
 
 // The parts of SCHEME://[USER[:PASSWORD]@][HOST][:PORT][/PATH][?QUERY]. The strings are decoded. The views are not, and
@@ -40,15 +40,16 @@ struct Url {
   std::string_view address;           // host and port
   std::string host;                   // without the brackets of an IPv6 address; may be empty
   std::optional<std::uint16_t> port;  // never 0
-  std::string_view path;              // empty, or with its first slash
+  std::string_view path;              // empty, or starts with a slash
   std::optional<std::string_view> query;
 };
 
 // The part of a URL that is invalid.
 enum class UrlError : std::uint8_t { scheme, address, login };
 
-// Splits a URL. The login ends at the last '@' before any character of `not_in_login`; all other characters may stand
-// in it without an escape. RFC 3986 has "/?" there, but URLs whose path or query never has an '@' can allow more.
+// Splits a URL. The user information ends at the last '@' before any character of `not_in_login`; all other characters
+// may appear in it unescaped. RFC 3986 specifies "/?" there, but URLs whose path or query never contains an '@' can
+// allow more.
 Result<Url, UrlError> parse_url(std::string_view text, std::string_view not_in_login = "/?");
 
 }  // namespace warren

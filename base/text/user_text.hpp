@@ -22,14 +22,14 @@ struct FileError {
 
 using FileContent = Result<std::string, FileError>;
 
-// As a path.
+// The path that stands for standard input.
 inline constexpr std::string_view kStandardInput = "-";
 // Returns the path, or "standard input".
 std::string_view shown_file_name(std::string_view path);
 
-// Turns what a user has saved into text: UTF-8 without a byte order mark, in which every line ends with a line feed
-// alone. Any other encoding or line end, and any NUL byte, is an error, which names `path` and the line. Passes on an
-// earlier error.
+// Converts the contents of a user's file to UTF-8 without a byte order mark, in which every line ends with a single
+// line feed. Any other encoding or line ending, and any NUL byte, is an error that names `path` and the line. If
+// `bytes` is already an error, it is returned unchanged.
 FileContent to_user_text(FileContent bytes, std::string_view path);
 
 }  // namespace warren

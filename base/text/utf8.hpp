@@ -1,4 +1,4 @@
-// UTF-8 (RFC 3629). Names of queues and other objects may have any bytes; most formats accept only valid text.
+// UTF-8 (RFC 3629). Names of queues and other objects may contain arbitrary bytes; most formats accept only valid text.
 #pragma once
 
 #include <cstddef>
@@ -44,9 +44,10 @@ std::string shortened_text(std::string_view text, std::size_t bytes_max);
 // terminals read U+009B as the start of a control sequence. Requires: the text is not empty.
 std::size_t control_character_bytes(std::string_view text);
 
-// Replaces control characters with \xNN, so that names cannot forge lines or control a terminal. `kept`: exceptions.
+// Replaces control characters with \xNN, so that names cannot forge lines or control a terminal. Characters in `kept`
+// stay unchanged.
 std::string printable_text(std::string_view text, std::string_view kept = {});
-// The same for a text with a layout of its own.
+// Like printable_text(), but keeps line feeds and tabs.
 inline std::string printable_lines(std::string_view text) { return printable_text(text, "\n\t"); }
 
 }  // namespace warren

@@ -1,4 +1,4 @@
-// Words of ASCII text.
+// Helpers for words in ASCII text.
 #pragma once
 
 #include <algorithm>
@@ -20,7 +20,7 @@ inline std::vector<std::string_view> words_of(std::string_view text) {
   return words;
 }
 
-// "1 queue", "2 queues". `plural`: of a noun that does not just get an s.
+// Formats a count with its noun: "1 queue", "2 queues". Pass `plural` if the plural is not formed by adding an s.
 template <class Number>
 std::string counted(Number count, std::string_view noun, std::string_view plural = {}) {
   std::string text = std::to_string(count) + ' ';

@@ -37,9 +37,9 @@ constexpr const char* kContentsName = "contents";
 constexpr std::uint64_t kManifestBytesMax = 4 << 20;
 constexpr std::uint64_t kContentsBytesMax = 1 << 30;
 constexpr std::size_t kCopyBytes = 1 << 20;
-// Unsynced copies would delay the syncs of the WAL.
+// Copied bytes that are not fsynced yet would delay the fsyncs of the WAL.
 constexpr std::uint64_t kSyncEveryBytes = 8 * kCopyBytes;
-// A copy leaves this much of its source's disk to the running node, beyond its disk_free_limit.
+// A backup leaves this much of its source's disk to the running node, beyond its disk_free_limit.
 constexpr std::uint64_t kSparedBytes = 256 << 20;
 constexpr const char* kDataParts[] = {"store", "journal", "node.spare", "node"};
 constexpr std::size_t kHeadingBytesMax = 64;  // up to the end of its time
@@ -341,7 +341,7 @@ std::string backup_heading(WallSeconds started_s, std::string_view node) {
 
 IoResult check_backup_directory(const std::string& directory) {
   fs::path existing = fs::absolute(directory);
-  // The dot makes the call fail for a file that is no directory.
+  // The dot makes the call fail for a file that is not a directory.
   while (::access((existing / ".").c_str(), R_OK | W_OK | X_OK) != 0) {
     if (errno != ENOENT || !existing.has_relative_path()) return path_error("write backups to", directory);
     existing = existing.parent_path();

@@ -1,4 +1,5 @@
-// A backup: files of a data directory, a text `contents` for operators, and a manifest with their sizes and checksums.
+// A backup: files of a data directory, a text file `contents` for operators, and a manifest with their sizes and
+// checksums.
 //
 // The manifest is written last, so a backup without it is incomplete. It is text:
 //
@@ -19,7 +20,7 @@
 
 namespace warren::persist {
 
-// A data directory from the backup of a node has this file until the node has rejoined its cluster.
+// A data directory that was restored from a node's backup contains this file until the node has rejoined its cluster.
 inline constexpr std::string_view kRestoredMarker = "restored";
 
 enum class BackupKind : std::uint8_t {
@@ -34,25 +35,25 @@ struct BackupDescription {
 
 class BackupWriter {
  public:
-  // Creates the directory, which only its owner can read. Fails unless it is new or empty, and outside of the data
-  // directory. Copying fails once `is_cancelled` is set, which must outlive the writer.
+  // Creates the backup directory, which only its owner can read. Fails unless that directory is new or empty, and
+  // outside of the data directory. Copying fails once `is_cancelled` is set, which must outlive the writer.
   static Result<BackupWriter, IoError> create(std::string data_dir, std::string directory,
                                               const std::atomic<bool>& is_cancelled);
 
   // Sets the node's disk_free_limit. A backup on the same disk fails before it would raise the disk alarm.
   void set_free_limit(std::uint64_t bytes) { free_limit_bytes_ = bytes; }
 
-  // Copies a file, named relative to the data directory. The copy has zeros behind `valid_bytes`.
+  // Copies a file, named relative to the data directory. The copy contains zeros after `valid_bytes`.
   IoResult add(const std::string& name, std::uint64_t valid_bytes = UINT64_MAX);
-  // Instead of copying a store, the caller may write one. Returns the path of its empty directory.
+  // Creates an empty directory in which the caller can write a store instead of copying one, and returns its path.
   Result<std::string, IoError> create_store_directory();
-  // Returns an error if the caller must write no more: the backup is cancelled, or fills the disk of the node.
+  // Returns an error if the caller must stop writing, because the backup was cancelled or is filling the node's disk.
   IoResult check_progress() const;
-  // Adds the files of that directory. Requires: the store is closed.
+  // Adds the files in the directory from create_store_directory(). Requires: the store is closed.
   IoResult add_store();
   // Completes the backup and makes it durable.
   IoResult finish(BackupKind kind, std::string_view contents);
-  // Removes all files, and the directory if create() has made it.
+  // Removes all files of the backup, and its directory if create() made it.
   void discard();
   std::uint64_t bytes() const { return bytes_; }
 
@@ -64,7 +65,7 @@ class BackupWriter {
         is_new_directory_(is_new_directory),
         is_cancelled_(&is_cancelled) {}
 
-  // Lists a file that is in the directory already.
+  // Adds a file that is already in the backup directory to the manifest.
   IoResult add_written(const std::string& name);
 
   std::string data_dir_;
@@ -76,7 +77,7 @@ class BackupWriter {
   std::uint64_t bytes_ = 0;
 };
 
-// Whether the directory has the manifest of a backup. Does not read the other files.
+// Whether the directory contains the manifest of a backup. Does not read the other files.
 bool is_backup(const std::string& directory);
 
 // The first line of a backup's contents, from which list_backups() reads the time.
@@ -89,8 +90,8 @@ IoResult check_backup_directory(const std::string& directory);
 struct ListedBackup {
   std::string name;
   std::optional<BackupKind> kind;  // none: the backup is being written, was interrupted or lacks files
-  std::uint64_t bytes = 0;         // the size of its files; 0 without a `kind`
-  WallSeconds made_s = 0;          // from its contents; without them, when the directory was modified
+  std::uint64_t bytes = 0;         // total size of the files; 0 without a `kind`
+  WallSeconds made_s = 0;          // from `contents`, or else the directory's modification time
 };
 
 // Returns the backups in the directory, the newest first, and at most kListedBackupsMax. Checks the
@@ -98,17 +99,18 @@ struct ListedBackup {
 inline constexpr std::size_t kListedBackupsMax = 1000;
 std::vector<ListedBackup> list_backups(const std::string& directory);
 
-// Fails if the directory contains backups, which operators easily pass in place of one. The error names the newest.
+// Fails if the directory is the parent of backups, which operators easily pass instead of a single backup. The error
+// names the newest backup.
 IoResult refuse_parent_of_backups(const std::string& directory);
 
-// Removes the directory of a backup. If that is interrupted, the rest does not look like a complete one.
+// Removes the directory of a backup. If that is interrupted, the remains do not look like a complete backup.
 IoResult remove_backup(const std::string& directory);
 
 // Reads all files of a backup. Returns IoErrorKind::corrupt if it is incomplete or damaged.
 Result<BackupDescription, IoError> check_backup(const std::string& directory);
 
 // Copies a backup to a data directory, and gives the files to the owner of that directory. Fails without a change if
-// the backup is damaged, or the directory is in use or has data, also RabbitMQ's.
+// the backup is damaged, or the data directory is in use or contains data, including RabbitMQ's.
 Result<BackupDescription, IoError> restore_backup(const std::string& directory, const std::string& data_dir);
 
 }  // namespace warren::persist

@@ -13,15 +13,16 @@
 
 namespace warren::persist {
 
-// A directory. Thread-safe. Returns IoErrorKind::no_space if the disk is full or a quota is used up.
+// A directory on a POSIX file system. Thread-safe. Returns IoErrorKind::no_space if the disk is full or a quota is used
+// up.
 class DiskDirectory : public Directory {
  public:
   // Creates the directory and its parents if they do not exist.
   static Result<std::unique_ptr<DiskDirectory>, IoError> open(const std::string& path);
 
   Result<std::unique_ptr<File>, IoError> open(std::string_view name) override;
-  // Writes zeros instead of only allocating the space: later writes then change no metadata, which makes syncs faster.
-  // Fails if the name exists.
+  // Creates a file, and writes zeros instead of only allocating the space: later writes then change no metadata, which
+  // makes fsyncs faster. Fails if the name exists.
   Result<std::unique_ptr<File>, IoError> create(std::string_view name, std::uint64_t bytes) override;
   IoResult rename(std::string_view from, std::string_view to) override;
   IoResult remove(std::string_view name) override;
@@ -42,7 +43,7 @@ class DiskDirectory : public Directory {
 // process ends in any way.
 class DirectoryLock {
  public:
-  // Fails if another process, or another lock of this one, holds it. Requires: the directory exists.
+  // Takes the lock. Fails if it is already held, by this process or another. Requires: the directory exists.
   static Result<DirectoryLock, IoError> take(const std::string& directory);
 
  private:

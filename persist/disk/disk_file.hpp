@@ -29,7 +29,7 @@ class FileDescriptor {
   int number_;
 };
 
-// "cannot <what> <path>: <text of the error>". Requires: `error` is an errno.
+// Returns the error "cannot <what> <path>: <text of the error>". Requires: `error` is an errno.
 IoError errno_error(std::string_view what, std::string_view path, int error);
 
 // Repeats a system call while a signal interrupts it.
@@ -63,9 +63,9 @@ class DiskFile : public File {
   FileDescriptor file_;
 };
 
-// Overwrites the first bytes of a file with zeros. A later sync of a few bytes then is faster, because the file system
-// has no extents to update. Syncs every 2 MiB, so that syncs of other files never wait for more; not after the last
-// ones.
+// Overwrites the first bytes of a file with zeros. A later fsync of a few bytes is then faster, because the file system
+// has no extents to update. Calls fsync every 2 MiB, so that fsyncs of other files never wait for more, but not after
+// the last bytes.
 IoResult write_zeros(File& file, std::uint64_t bytes);
 
 }  // namespace warren::persist

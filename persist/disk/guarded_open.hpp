@@ -11,15 +11,17 @@
 
 namespace warren::persist {
 
-// Like open(2), but never waits, and opens only regular files. Root also refuses what the directory's owner may have
-// planted to reach another file: a symlink that root has not created, and a file with several hard links, unless it
-// only reads one of that owner's files. The result is not open after an error, which is in errno; EPERM is a refusal.
+// Like open(2), but never waits, and opens only regular files. When run as root, it also refuses what the directory's
+// owner may have planted to reach another file: a symlink that root has not created, and a file with several hard
+// links, unless it only reads one of that owner's files. On an error, the result is not open and errno is set; EPERM
+// means a refusal.
 FileDescriptor open_guarded(const std::string& path, int flags, mode_t mode = 0);
 
-// Returns at most `bytes_max` bytes from the beginning of such a file. None after an error, which is in errno.
+// Opens a file like open_guarded(), and returns at most its first `bytes_max` bytes. On an error, returns nullopt and
+// sets errno.
 std::optional<std::string> read_guarded(const std::string& path, std::size_t bytes_max);
 
-// Whether this process is root, and the path is a symlink that root has not created. For directories.
+// Whether this process is root, and the path is a symlink that root has not created. Use it to check directories.
 bool may_be_planted_symlink(const std::string& path);
 
 // Describes an error of these functions.

@@ -1,4 +1,5 @@
-// Recognises the data of RabbitMQ. A node in its place would look healthy, but have none of its queues and users.
+// Detects RabbitMQ's data directories. A Warren node started on one would look healthy, but have none of RabbitMQ's
+// queues and users.
 #pragma once
 
 #include <string>
@@ -7,8 +8,8 @@
 
 namespace warren::persist {
 
-// Fails if the data directory of a RabbitMQ node is `directory`, or is in it or in its directory "mnesia". The error
-// names that directory, and says what to do.
+// Fails if `directory` is a RabbitMQ node's data directory, or contains one directly or under "mnesia". The error names
+// RabbitMQ's directory, and says what to do.
 IoResult refuse_rabbitmq_data(const std::string& directory);
 
 }  // namespace warren::persist

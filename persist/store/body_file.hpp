@@ -2,7 +2,7 @@
 //
 // A value begins at a page and fills whole pages. Small values that were written together share a page. Pages are only
 // written as a whole, and only while no value is in them, so an interrupted write damages no older value. The file has
-// no structure of its own: the index of the store has the location and the checksum of each value.
+// no structure of its own: the store's index records the location and the checksum of each value.
 #pragma once
 
 #include <cstdint>
@@ -33,7 +33,7 @@ class BodyFile {
   // Opens the file if it exists, and treats all its pages as free.
   static Result<BodyFile, IoError> open(Directory& directory);
 
-  // Marks the pages of these values as used. If two values overlap, of which one must be stale, it marks nothing and
+  // Marks the pages of these values as used. If two values overlap, so that one must be stale, it marks nothing and
   // returns both. Requires: nothing was added so far.
   using Overlap = std::pair<BodyLocation, BodyLocation>;
   std::optional<Overlap> restore(std::vector<BodyLocation> values);
@@ -46,15 +46,15 @@ class BodyFile {
   // Frees the space of a value.
   void release(const BodyLocation& value);
 
-  // Replaces `value`. Returns IoErrorKind::corrupt if the checksum does not match. May run beside the other functions
-  // on another thread.
+  // Reads a value into `value`. Returns IoErrorKind::corrupt if the checksum does not match. May run on another thread,
+  // concurrently with the other functions.
   IoResult read(const BodyLocation& at, ByteBuffer& value) const;
   // Copies a corrupt value to a file damaged-bodies-<offset>. Returns the error for the log, which names that file.
   IoError quarantine(const BodyLocation& value) const;
 
   // Returns free pages to the file system.
   void return_free_space();
-  // Free space that the file has and the file system has not.
+  // Free space inside the file that has not been returned to the file system.
   std::uint64_t reusable_bytes() const;
 
  private:
@@ -68,7 +68,7 @@ class BodyFile {
   Directory* directory_;
   std::unique_ptr<File> file_;  // null until something is written
   FreePages pages_;
-  std::unordered_map<std::uint64_t, std::uint32_t> values_in_page_;  // of pages with small values
+  std::unordered_map<std::uint64_t, std::uint32_t> values_in_page_;  // value count of each shared page
 
   std::optional<std::uint64_t> shared_page_;  // takes more small values until the next flush
   SplicedBytes shared_bytes_;
@@ -76,7 +76,7 @@ class BodyFile {
   std::vector<std::string_view> staged_;             // contiguous in the file, and not written yet
   std::uint64_t staged_bytes_ = 0;
   std::uint64_t staged_offset_ = 0;
-  std::optional<IoError> write_error_;  // of a write since the last flush
+  std::optional<IoError> write_error_;  // first write error since the last flush
 };
 
 }  // namespace warren::persist

@@ -9,15 +9,15 @@
 
 namespace warren::persist {
 
-// Runs of pages [first, first + pages).
+// Tracks the free pages of a file as runs [first, first + pages).
 class FreePages {
  public:
-  // Returns the first of `pages` contiguous pages, which are used now. Takes the smallest free run that is large
-  // enough, otherwise new pages at the end of the file.
+  // Allocates `pages` contiguous pages and returns the first. Takes the smallest free run that is large enough, or else
+  // new pages at the end of the file.
   std::uint64_t take(std::uint64_t pages);
-  // Returns the first of `pages` new pages at the end of the file, which are used now.
+  // Allocates `pages` new pages at the end of the file, and returns the first.
   std::uint64_t take_at_end(std::uint64_t pages) { return std::exchange(end_, end_ + pages); }
-  // Requires: the pages were taken.
+  // Frees pages. Requires: they were allocated.
   void give(std::uint64_t first, std::uint64_t pages);
   // Makes the file end at this page; the new pages are free. Requires: end >= this->end().
   void grow(std::uint64_t end);

@@ -1,7 +1,7 @@
 // Builds a fresh LMDB environment from the files of the store's index, whatever their state is.
 //
-// Only records with a correct checksum reach the new environment, so it has nothing of the files' own structure: no
-// damaged page, and no damaged list of free pages.
+// Only records with a correct checksum reach the new environment, so it inherits nothing of the files' own structure:
+// no damaged page, and no damaged list of free pages.
 #pragma once
 
 #include <array>
@@ -19,8 +19,8 @@ inline constexpr std::array<std::string_view, 2> kIndexNames{"index-0.mdb", "ind
 
 enum class IndexFileStatus : std::uint8_t {
   missing,
-  damaged,   // or unreadable, or torn by a power failure
-  outdated,  // intact, but a crash came before it got the last commit
+  damaged,   // corrupt, unreadable, or torn by a power failure
+  outdated,  // intact, but it missed the last commit because of a crash
   current,
 };
 

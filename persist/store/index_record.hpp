@@ -28,9 +28,9 @@ struct IndexRecord {
 struct IndexSummary {
   std::uint64_t sequence = 0;  // counts the commits of the store
   std::uint64_t records = 0;
-  std::uint64_t digest = 0;  // the sum of their checksums
+  std::uint64_t digest = 0;  // the sum of the records' checksums
 
-  // Requires: `sealed` is a value with its checksum.
+  // Adds a record to the summary. Requires: `sealed` is a value with its checksum.
   void add(std::string_view sealed);
   void remove(std::string_view sealed);
   bool has_records_of(const IndexSummary& other) const { return records == other.records && digest == other.digest; }
@@ -42,7 +42,7 @@ std::string seal_record(std::string_view key, std::string_view value);
 std::optional<std::string_view> unseal_record(std::string_view key, std::string_view sealed);
 
 std::string encode_summary(const IndexSummary& summary);
-// Returns IoErrorKind::foreign for another format.
+// Decodes a summary. Returns IoErrorKind::foreign for another format version.
 Result<IndexSummary, IoError> decode_summary(std::string_view value);
 
 }  // namespace warren::persist

@@ -27,7 +27,7 @@ MDB_val as_lmdb(std::string_view bytes) { return {bytes.size(), const_cast<char*
 
 std::uint64_t map_bytes_above(std::uint64_t bytes) { return ((bytes + bytes / 2) / kMapStepBytes + 1) * kMapStepBytes; }
 
-// Writes zeros instead of only allocating the space, so that later syncs change no metadata.
+// Writes zeros instead of only allocating the space, so that later fsyncs change no metadata.
 IoResult extend_to(File& file, std::uint64_t end) {
   const std::string zeros(kBlockBytes, '\0');
   for (std::uint64_t at = file.size(); at < end; at += kBlockBytes)

@@ -1,7 +1,7 @@
 // One LMDB environment with the records of the store's index.
 //
 // LMDB trusts its file, so this class opens only files that this process has written. It uses neither LMDB's locks nor
-// its syncs: one thread at a time uses an environment, and the owner of the file syncs it.
+// its fsyncs: one thread at a time uses an environment, and the owner of the file fsyncs it.
 #pragma once
 
 #include <lmdb.h>
@@ -50,9 +50,10 @@ class LmdbEnvironment {
   using Visit = std::function<bool(std::string_view key, std::string_view value)>;
   Result<std::uint64_t, IoError> scan(std::string_view from, const Visit& visit);
 
-  // Overwrites the beginning of a file with this environment. May run beside get() and scan().
+  // Overwrites the beginning of a file with this environment. May run concurrently with get() and scan().
   IoResult copy_to(File& target) const;
-  // Extends this environment's file, or a copy of it, so that some more commits need no space of the file system.
+  // Extends this environment's file, or a copy of it, so that some more commits need no more space from the file
+  // system.
   IoResult reserve_space(File& file) const;
 
   const IndexSummary& summary() const { return summary_; }
@@ -77,7 +78,7 @@ class LmdbEnvironment {
   const std::unique_ptr<File> file_;
   MDB_env* environment_ = nullptr;
   MDB_dbi database_ = 0;
-  IndexSummary summary_;          // of the last commit
+  IndexSummary summary_;          // summary as of the last commit
   std::uint64_t used_bytes_ = 0;  // up to the last page that LMDB has allocated
   std::uint64_t map_bytes_ = 0;   // at least used_bytes_
   std::uint64_t gets_ = 0;

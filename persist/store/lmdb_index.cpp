@@ -47,7 +47,7 @@ std::vector<std::string> LmdbIndex::repair(bool is_read_only) {
   } else if (found != std::array{IndexFileStatus::missing, IndexFileStatus::missing}) {
     bool can_wait = in_memory_->used_bytes() <= kInMemoryBytesMax;
     for (std::size_t copy = 0; copy < found.size(); ++copy) {
-      // The last commit may come from a process that was killed before its sync.
+      // The last commit may come from a process that was killed before its fsync.
       const auto file = directory_.open(kIndexNames[copy]);
       can_wait &= found[copy] == IndexFileStatus::current && file && (*file)->sync();
     }
@@ -122,7 +122,7 @@ bool LmdbIndex::can_overwrite(std::size_t copy) {
 
 // Reuses the space of a draft that an earlier attempt has left.
 IoResult LmdbIndex::write_draft(bool needs_reserve) {
-  // Directory::create() would sync twice for a name that does not stay.
+  // Directory::create() would fsync twice for a name that does not stay.
   const std::string path = fmt::format("{}/{}", path_, kDraftName);
   if (!FileDescriptor(::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0640)).is_open())
     return errno_error("create", path, errno);
@@ -167,7 +167,7 @@ Result<std::vector<IndexRecord>, IoError> LmdbIndex::commit_to(std::size_t copy,
   read_from(*files_[1 - copy]);
   auto replaced = files_[copy]->commit(changes, sequence);
   if (!replaced && replaced.error().kind == IoErrorKind::no_space) return replaced;
-  // After a failed sync the kernel may drop the written pages, so the file is not used again.
+  // After a failed fsync the kernel may drop the written pages, so the file is not used again.
   if (replaced)
     if (IoResult outcome = files_[copy]->sync(); !outcome) replaced = std::move(outcome.error());
   if (!replaced) close_file(copy, replaced.error());

@@ -1,7 +1,7 @@
 // The store's index: ordered records in two LMDB environments, so that damage to one file loses nothing.
 //
-// A commit writes and syncs one file, then the other. At every instant one of them is complete and durable, so a commit
-// needs one sync per file where LMDB alone needs two. Readers use the file that is not being written.
+// A commit writes and fsyncs one file, then the other. At every instant one of them is complete and durable, so a
+// commit needs one fsync per file where LMDB alone needs two. Readers use the file that is not being written.
 //
 // The files of an earlier process are never written. The index starts in memory (index_loader.hpp), and copies of it
 // replace both files before the first commit. A file that fails later is replaced by a copy of the other one.
@@ -23,31 +23,32 @@
 
 namespace warren::persist {
 
-// One thread at a time calls the functions that change it. get() and scan() may run beside them.
+// Only one thread at a time may modify the index. get() and scan() may run concurrently with it.
 class LmdbIndex {
  public:
   // Requires: `directory` is the directory at `path`, and outlives the index.
   LmdbIndex(Directory& directory, std::string path, LoadedIndex loaded);
 
-  // Erases a record that the loader has salvaged by mistake. Requires: before repair().
+  // Erases a record that the loader has salvaged by mistake. Requires: called before repair().
   IoResult discard(std::string key);
-  // Makes the loaded records durable, and replaces damaged files, unless it may only read. Returns lines for the log.
+  // Makes the loaded records durable, and replaces damaged files, unless `is_read_only` is set. Returns lines for the
+  // log.
   std::vector<std::string> repair(bool is_read_only);
   // Whether records were missing or outdated at the start.
   bool has_loss() const { return has_loss_; }
 
-  // After a success both files have exactly the successful commits.
+  // Prepares for a commit. After it succeeds, both files contain exactly the successful commits.
   IoResult prepare();
   // Applies the changes in order, and returns the records that they replaced or erased. Durable on return. After an
   // error readers see none of the changes, but a restart may find all of them until prepare() succeeds.
   Result<std::vector<IndexRecord>, IoError> commit(std::span<const IndexRecord> changes);
 
-  // As in LmdbEnvironment. The visit must not call the index.
+  // get() and scan() work as in LmdbEnvironment. The visitor must not call the index.
   Result<std::optional<std::string>, IoError> get(std::string_view key);
   Result<std::uint64_t, IoError> scan(std::string_view from, const LmdbEnvironment::Visit& visit);
 
  private:
-  // These require write_mutex_.
+  // These functions require that write_mutex_ is held.
   IoResult replace_files();
   IoResult replace_file(std::size_t copy);
   IoResult write_draft(bool needs_reserve);
@@ -61,14 +62,14 @@ class LmdbIndex {
   const std::string path_;
   bool has_loss_;
 
-  std::mutex write_mutex_;                                 // for the next members; taken before read_mutex_
+  std::mutex write_mutex_;                                 // guards the next members; lock before read_mutex_
   std::unique_ptr<LmdbEnvironment> in_memory_;             // null after the first file is written
   std::array<std::unique_ptr<LmdbEnvironment>, 2> files_;  // null: must be replaced before the next commit
-  std::array<IndexFileStatus, 2> statuses_;                // of the files on the disk
+  std::array<IndexFileStatus, 2> statuses_;                // status of each file on disk
   std::optional<IoError> unreported_;                      // an error that the other file has covered
 
   std::mutex read_mutex_;      // held while `readable_` is used
-  LmdbEnvironment* readable_;  // has exactly the successful commits; changed only with both mutexes
+  LmdbEnvironment* readable_;  // contains exactly the successful commits; changed only with both mutexes
 };
 
 }  // namespace warren::persist

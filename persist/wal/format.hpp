@@ -76,18 +76,21 @@ constexpr std::uint64_t offset_in_segment(std::uint64_t begin, std::uint64_t pos
 
 // Writes all kSegmentHeaderBytes: both copies and zeros.
 void write_segment_headers(const SegmentHeader& header, char* to);
-// Reads one copy; none if it is damaged. Requires: kSegmentHeaderBytes. For another version only `version` is valid.
+// Reads one copy of the header, or returns nullopt if it is damaged. For another format version, only `version` is
+// valid. Requires: at least kSegmentHeaderBytes.
 std::optional<SegmentHeader> read_segment_header(std::string_view bytes);
 
-// Reads the newer intact copy; none if both are damaged. Requires: kSegmentHeadersBytes.
+// Reads the newer intact copy of the header, or returns nullopt if both are damaged. Requires: at least
+// kSegmentHeadersBytes.
 std::optional<SegmentHeader> read_segment_headers(std::string_view bytes);
 
 // Writes all kBatchHeaderBytes, with the checksum of the header.
 void write_batch_header(const SegmentHeader& segment, const BatchHeader& batch, char* to);
-// Reads the batch header at this LSN of the segment; none if its checksum is wrong. Does not check the payload.
-// Requires: kBatchHeaderBytes.
+// Reads the batch header at this LSN of the segment, or returns nullopt if its checksum is wrong. Does not check the
+// payload. Requires: at least kBatchHeaderBytes.
 std::optional<BatchHeader> read_batch_header(const SegmentHeader& segment, std::uint64_t begin, std::string_view bytes);
-// For a payload in several pieces, crc32c() continues the checksum of the first one.
+// Returns the checksum of a batch's payload. For a payload in several pieces, pass the first and continue with
+// crc32c().
 std::uint32_t payload_crc(const SegmentHeader& segment, std::string_view payload);
 // The first four bytes of every batch in the segment.
 std::uint32_t batch_magic(const SegmentHeader& segment);
@@ -98,7 +101,7 @@ struct SegmentFileName {
 };
 
 std::string segment_file_name(SegmentFileName name);
-// Returns none for names of other files.
+// Parses the name of a WAL file. Returns nullopt for any other name.
 std::optional<SegmentFileName> parse_segment_file_name(std::string_view name);
 
 }  // namespace warren::persist

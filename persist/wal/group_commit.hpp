@@ -7,7 +7,7 @@
 // A pause only delays publishers that send at their own pace, so it is repeated only while it pays off.
 //
 // On a fast disk, a steady trickle of messages keeps fsyncs running back to back, each for a few messages. They take
-// CPU time from *bystanders*, clients that do not wait for the disk. Beside such clients, fsyncs pause too.
+// CPU time from *bystanders*, clients that do not wait for the disk. While there are such clients, fsyncs pause too.
 #pragma once
 
 #include <cstdint>
@@ -20,18 +20,18 @@ class GroupCommit {
  public:
   // Below this latency, an fsync costs about as much as the round trip that a pause would wait for.
   static constexpr std::int64_t kSlowDisk_us = 600;
-  // The longest pause between two fsyncs of a fast disk beside bystanders.
+  // The longest pause between two fsyncs of a fast disk while there are bystanders.
   static constexpr std::int64_t kBystanderPause_us = 500;
 
   // Call for every write to the WAL, even one without items.
   void on_write(std::uint64_t items) { pending_items_ += items; }
-  // Returns the time until which the due fsync should wait; `now_us` or earlier: it should begin. Ask again when that
-  // time has come, or when is_complete() becomes true. Requires: no fsync is running.
+  // Returns the time until which the due fsync should wait; `now_us` or earlier means that it should begin now. Ask
+  // again when that time has come, or when is_complete() becomes true. Requires: no fsync is running.
   std::int64_t begin_at(std::int64_t now_us, bool has_bystanders);
   // Whether all the expected items have been written.
   bool is_complete() const { return pending_items_ >= expected_items_; }
   void on_sync_began(std::int64_t now_us);
-  // `bytes`: how much the fsync had to write. `took_us`: its duration.
+  // Records a finished fsync. `bytes`: how much it had to write. `took_us`: its duration.
   void on_sync_ended(std::int64_t now_us, std::uint64_t bytes, std::int64_t took_us);
 
   // The latency of the disk if publishers wait for their confirms before they send more, so that it limits their
@@ -55,11 +55,11 @@ class GroupCommit {
   std::uint64_t pending_items_ = 0;   // written since the last fsync began
   std::uint64_t syncing_items_ = 0;   // covered by the running or the last fsync
   std::uint64_t expected_items_ = 0;  // for the next fsync, if every confirmed item is followed by a new one
-  std::int64_t ended_us_ = 0;         // of the last fsync
+  std::int64_t ended_us_ = 0;         // when the last fsync ended
   std::int64_t last_sample_us_ = 0;   // the latency of the last fsync alone
   std::int64_t latency_us_ = 0;       // the part of an fsync's duration that does not depend on the amount of data
   Pause pause_;
-  std::uint32_t syncs_to_skip_ = 0;  // that begin without a pause
+  std::uint32_t syncs_to_skip_ = 0;  // number of fsyncs that will begin without a pause
   std::uint32_t backoff_ = 0;        // the value of syncs_to_skip_ after the next pause that does not pay off
 };
 

@@ -1,4 +1,4 @@
-// Copies damaged bytes aside for later analysis.
+// Quarantines damaged bytes: copies them to a separate file for later analysis.
 #pragma once
 
 #include <cstdint>
@@ -14,8 +14,9 @@ namespace warren::persist {
 IoResult quarantine_bytes(Directory& directory, std::string_view file, std::uint64_t offset, std::uint64_t bytes,
                           const std::string& name);
 
-// Copies the damaged bytes to `damaged-<shard>-<lsn>`, unless that file exists; nothing deletes it. Copies nothing if
-// the file with the bytes is missing or unreadable. Returns the log text with the damage and the name of the copy.
+// Quarantines corruption: copies the damaged bytes to `damaged-<shard>-<lsn>`, unless that file exists; nothing deletes
+// it. Copies nothing if the file with the bytes is missing or unreadable. Returns the log text with the damage and the
+// name of the copy.
 std::string quarantine(Directory& directory, std::uint32_t shard, const WalCorruption& damage);
 
 }  // namespace warren::persist

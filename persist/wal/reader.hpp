@@ -11,12 +11,12 @@
 
 namespace warren::persist {
 
-// The payload is valid during the call.
+// Called for each batch. The payload is valid only during the call.
 using VisitBatch = std::function<void(BatchLocation place, std::string_view payload)>;
 
 // Visits the valid batches from `start` on, in order.
 //
-// Every batch records which LSN was durable when it was written, and so may `start`. By that the reader distinguishes
+// Every batch records which LSN was durable when it was written, and so may `start`. With that the reader distinguishes
 // two kinds of gaps:
 // - Bytes that were durable are damage. They are reported and copied to `damaged-<shard>-<lsn>` if there is space, and
 //   reading continues after them.

@@ -1,4 +1,4 @@
-// WAL files without needed contents, kept for reuse.
+// A pool of WAL files whose contents are no longer needed, kept for reuse.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,7 @@
 
 namespace warren::persist {
 
-// A file of full size. `file` is null until it is needed.
+// A WAL file that is allocated at its full size. `file` is null until it is needed.
 struct PooledFile {
   std::string name;
   std::shared_ptr<File> file;
@@ -24,7 +24,7 @@ struct Preallocation {
   std::string name;
   std::uint64_t bytes = 0;
 
-  // Thread-safe.
+  // Creates the file. Thread-safe.
   Result<PooledFile, IoError> create(Directory& directory) const;
 };
 
@@ -40,21 +40,22 @@ class SegmentPool {
   // take_obsolete().
   void delegate_files(bool on) { delegates_files_ = on; }
   bool delegates_files() const { return delegates_files_; }
-  // The pool has no file and may not create one, but can expect one from the caller.
+  // Whether the pool is empty and waits for the caller to supply a preallocated file.
   bool awaits_file() const { return delegates_files_ && files_.empty() && !preallocation_error_; }
   // Returns the names of the files that the caller must remove.
   std::vector<std::string> take_obsolete() { return std::exchange(obsolete_, {}); }
 
   // Returns a file for reuse, or creates one.
   Result<PooledFile, IoError> take();
-  // Creates a file of another size.
+  // Creates a file whose size differs from the usual segment size.
   Result<PooledFile, IoError> create(std::uint64_t bytes);
   // Keeps a file for reuse, or deletes it if there are enough or its size differs from segment_bytes. If the deletion
   // fails, the next start finds the file again.
   void put(PooledFile pooled, std::uint64_t bytes);
   void remove(const std::string& name);
 
-  // A file that should be created in advance. Returns no other one before add_preallocated().
+  // Returns a file that should be created in advance, if any. Returns no further one until add_preallocated() is
+  // called.
   std::optional<Preallocation> next_preallocation();
   void add_preallocated(Result<PooledFile, IoError> made);
 
@@ -66,7 +67,7 @@ class SegmentPool {
   std::uint64_t next_file_number_;
   bool is_preallocating_ = false;
   bool delegates_files_ = false;
-  std::optional<IoError> preallocation_error_;  // until the pool gets a file again
+  std::optional<IoError> preallocation_error_;  // kept until the pool gets a file again
   std::vector<PooledFile> files_;
   std::vector<std::string> obsolete_;
 };

@@ -27,7 +27,8 @@ struct BatchView {
   std::string_view payload;
 };
 
-// Uses memory for the buffer and for the largest batch that fits into the file.
+// Reads the batches of one segment at a time. It needs memory for its buffer and for the largest batch that fits into
+// the file.
 class SegmentReader {
  public:
   // Selects a segment, which must outlive its use.

@@ -15,11 +15,12 @@ struct SegmentScan {
   std::vector<SegmentFile> recycled;  // reusable: old segments, and files that were never used
   // Both copies of the header are damaged, or a power failure interrupted the start of the segment.
   std::vector<SegmentFile> unreadable;
-  SegmentNumber highest = 0;  // of all readable headers
+  SegmentNumber highest = 0;  // highest number in any readable header
   std::uint64_t next_file_number = 0;
 };
 
-// Returns IoErrorKind::foreign for a file of a newer version or another shard.
+// Finds the shard's WAL files and reads their headers. Returns IoErrorKind::foreign for a file of a newer version or
+// another shard.
 Result<SegmentScan, IoError> scan_segments(Directory& directory, std::uint32_t shard, SegmentNumber from);
 
 }  // namespace warren::persist

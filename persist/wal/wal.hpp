@@ -13,7 +13,7 @@
 
 namespace warren::persist {
 
-// Numbered from 1, ascending. A number is never reused within one WAL; a recycled file gets a new one.
+// Segments are numbered from 1, ascending. A number is never reused within one WAL; a recycled file gets a new one.
 using SegmentNumber = std::uint64_t;
 
 struct WalSettings {
@@ -22,7 +22,8 @@ struct WalSettings {
   // Size of the file that WalWriter::open() creates if none can be reused. The start waits for it. 0: it creates none.
   std::uint64_t first_segment_bytes = 0;
   std::uint32_t recycled_segments_max = 2;  // recycled files kept for reuse
-  // Random for each start; makes batches distinguishable from data that looks like one.
+  // Seeds the salts of the segments, and is random for each start. The salt distinguishes batches from data that looks
+  // like one.
   std::uint64_t salt_seed = 0;
 };
 
@@ -42,7 +43,8 @@ struct WalStart {
 
   SegmentNumber segment = 1;
   std::uint64_t lsn = kUnknown;  // where that segment begins
-  // Known from elsewhere to have been durable. Without it, a WAL that has lost its end looks like a shorter one.
+  // An LSN that is known from elsewhere to have been durable. Without it, a WAL that has lost its end looks like a
+  // shorter one.
   std::uint64_t durable_lsn = 0;
 };
 
@@ -63,9 +65,9 @@ struct WalTail {
   std::vector<SegmentFile> recycled_segments;  // may be overwritten
 };
 
-// Bytes that were durable and are damaged. The reader has returned nothing of them.
+// Bytes that were durable and are damaged. The reader has returned none of them.
 struct WalCorruption {
-  std::uint64_t first_lsn = 0;  // LSN
+  std::uint64_t first_lsn = 0;  // LSN at which the damage begins
   std::uint64_t end_lsn = 0;
   std::string file;          // empty: the file is missing
   std::uint64_t offset = 0;  // in that file
@@ -77,7 +79,7 @@ struct WalReport {
   std::vector<WalCorruption> damage;
   std::uint64_t batches = 0;
   std::uint64_t payload_bytes = 0;
-  // Valid ones after an unfinished write: they were never durable, and the reader did not return them.
+  // The number of valid batches after an unfinished write. They were never durable, and the reader did not return them.
   std::uint64_t dropped_batches = 0;
 };
 

@@ -137,7 +137,7 @@ Result<PooledFile, IoError> WalWriter::take_file(std::uint64_t bytes) {
   return bytes == settings_.segment_bytes ? pool_.take() : pool_.create(bytes);
 }
 
-// The segment header needs no sync of its own: the sync of the first batch includes it.
+// The segment header needs no fsync of its own: the fsync of the first batch includes it.
 IoResult WalWriter::start_segment(std::uint64_t begin, std::uint64_t chunk_bytes) {
   const std::uint64_t needed = (kFirstBatchOffset + chunk_bytes + kPageBytes - 1) / kPageBytes * kPageBytes;
   // A file that exists already grows if the batch does not fit.
@@ -185,8 +185,8 @@ void WalWriter::finish_sync(SyncTask task, IoResult outcome) {
   sync_running_ = false;
   if (task.attempt_ != attempt_) return;
   if (!outcome) {
-    // The system reports a failed sync once. A second sync of the same file would seem to succeed, so its data is never
-    // trusted again.
+    // The system reports a failed fsync once. A second fsync of the same file would seem to succeed, so its data is
+    // never trusted again.
     unsynced_files_.clear();
     written_lsn_ = durable_lsn_;
     (void)fail(std::move(outcome.error()));

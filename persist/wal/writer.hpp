@@ -22,13 +22,13 @@ struct AppendResult {
   bool new_segment = false;  // the batch is the first of its segment
 };
 
-// A sync that runs outside of the writer's thread: created by begin_sync(), returned to finish_sync(). Keeps the files
-// open.
+// An fsync that runs outside of the writer's thread: created by begin_sync(), returned to finish_sync(). Keeps the
+// files open.
 class SyncTask {
  public:
   bool empty() const { return files_.empty(); }
 
-  // On any thread, also during appends.
+  // Performs the fsync. May run on any thread, even during appends.
   IoResult run() const {
     for (const auto& file : files_)
       if (IoResult outcome = file->sync(); !outcome) return outcome;
@@ -40,16 +40,16 @@ class SyncTask {
 
   std::vector<std::shared_ptr<File>> files_;
   std::uint64_t end_lsn_ = 0;  // everything before it is in these files or already durable
-  std::uint64_t attempt_ = 0;  // of the writer; the result of an older attempt is ignored
+  std::uint64_t attempt_ = 0;  // the writer's attempt number; results of older attempts are ignored
 };
 
-// Owned by one thread. The writer keeps batches in memory until they are durable, so that a failed write or sync loses
-// nothing: retry() writes them again to new segments and does not trust the old ones. After an error it accepts and
-// keeps batches but does not write them; callers must limit the bytes beyond durable_lsn().
+// Appends batches to the WAL. Owned by one thread. The writer keeps batches in memory until they are durable, so that a
+// failed write or fsync loses nothing: retry() writes them again to new segments and does not trust the old ones. After
+// an error it accepts and keeps batches but does not write them; callers must limit the bytes beyond durable_lsn().
 class WalWriter {
  public:
-  // Continues after the last batch that was read, in a new segment that the first append starts. First syncs the
-  // segments that were read: a process killed before its sync may have written them. Requires: the directory outlives
+  // Continues after the last batch that was read, in a new segment that the first append starts. First fsyncs the
+  // segments that were read: a process killed before its fsync may have written them. Requires: the directory outlives
   // the writer; settings.segment_bytes is a multiple of 4096 and at least 8192.
   static Result<WalWriter, IoError> open(Directory& directory, const WalSettings& settings, WalTail tail);
 
@@ -59,10 +59,11 @@ class WalWriter {
   // Appends a batch and, unless there is an error, writes it. After a retry() the batch may be in a later segment than
   // returned. Requires: a buffer from new_buffer(), a payload of at most kBatchPayloadBytesMax.
   AppendResult append(SplicedBytes batch);
-  // Starts writing the last batch to the disk, if it will be synced soon. Guarantees nothing.
+  // Starts writing the last batch to the disk, if it will be fsynced soon. Guarantees nothing.
   void start_writeback();
 
-  // To sync, call begin_sync(), run the task on any thread, and pass its result to finish_sync(). One at a time.
+  // To fsync, call begin_sync(), run the task on any thread, and pass its result to finish_sync(). Only one task may
+  // run at a time.
   SyncTask begin_sync();
   void finish_sync(SyncTask task, IoResult outcome);
   bool sync_running() const { return sync_running_; }
@@ -71,10 +72,10 @@ class WalWriter {
   std::uint64_t durable_lsn() const { return durable_lsn_; }
   // LSN after the last batch.
   std::uint64_t next_lsn() const { return next_lsn_; }
-  // Whether there is something to sync.
+  // Whether anything was written since the last begin_sync().
   bool has_unsynced() const { return !unsynced_files_.empty(); }
 
-  // The error of the last failed write or sync. Nothing is written until retry() succeeds.
+  // The error of the last failed write or fsync. Nothing is written until retry() succeeds.
   const std::optional<IoError>& error() const { return error_; }
   // Writes all batches that are not durable to new segments, with the same LSNs. Requires: error().
   IoResult retry();
@@ -90,7 +91,7 @@ class WalWriter {
   const std::vector<SegmentFile>& live_files() const { return live_; }
   std::uint64_t live_bytes() const;
 
-  // A file to create in advance with make() on any thread; its result goes to add_preallocated().
+  // A file to create in advance with Preallocation::create() on any thread; its result goes to add_preallocated().
   std::optional<Preallocation> preallocation() { return pool_.next_preallocation(); }
   void add_preallocated(Result<PooledFile, IoError> made) { pool_.add_preallocated(std::move(made)); }
   std::size_t recycled_segments() const { return pool_.size(); }
@@ -120,12 +121,12 @@ class WalWriter {
 
   WalSettings settings_;
   SegmentPool pool_;
-  std::optional<PooledFile> first_file_;  // of WalSettings::first_segment_bytes, until the first append
+  std::optional<PooledFile> first_file_;  // sized by WalSettings::first_segment_bytes; kept until the first append
   Rng salts_;
   std::vector<SegmentFile> live_;  // ordered by number
   std::optional<IoError> error_;
 
-  SegmentNumber first_number_;  // of this process
+  SegmentNumber first_number_;  // first segment number of this process
   SegmentNumber next_number_;
   // The current segment. Without a file the next batch starts a new one.
   SegmentHeader header_;
