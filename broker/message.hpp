@@ -69,7 +69,7 @@ struct MessageTraits {
 // dead letters (decision 13). The reference to it precedes the header.
 class Message {
  public:
-  // From this size on a body is large, and so is a message. Sharing a smaller one would cost more than it saves.
+  // The size from which a body or a message counts as large. Sharing a smaller one would cost more than it saves.
   static constexpr std::size_t kLargeBytes = 4 << 10;
 
   std::string_view exchange() const { return {text() + 1, exchange_bytes_}; }
@@ -87,18 +87,19 @@ class Message {
   bool has_large_body() const { return body_bytes_ >= kLargeBytes; }
   // Requires: has_large_body().
   const SharedBytesRef& large_body() const { return reinterpret_cast<const SharedBytesRef*>(this)[-1]; }
-  // The memory of everything but the body.
+  // The memory used by everything except the body.
   std::size_t head_bytes() const { return sizeof(Message) + names_bytes() + properties_bytes_; }
   // The memory that the message would take if it shared nothing.
   std::size_t footprint_bytes() const { return head_bytes() + body_bytes_; }
-  // Whether its body or its properties make it worth a reference instead of a copy.
+  // Whether the message is large enough, by its body or its properties, to be referenced instead of copied.
   bool is_large() const { return footprint_bytes() >= kLargeBytes; }
-  // Equal for two messages exactly if they have the same body in memory. Valid while the message is.
+  // Identifies the body: equal for two messages exactly if they share the same body in memory. Valid as long as the
+  // message.
   std::uintptr_t body_address() const {
     return has_large_body() ? reinterpret_cast<std::uintptr_t>(large_body().get())
                             : reinterpret_cast<std::uintptr_t>(this);
   }
-  // For message_slot(), so that a long key is hashed once for all queues. Zero at first.
+  // Caches the result of message_slot(), so that a long key is hashed once for all queues. Initially zero.
   std::atomic<std::uint16_t>& slot_cache() const { return slot_cache_; }
 
   const MessageTraits& traits() const { return traits_; }
@@ -178,7 +179,7 @@ class MessageBuilder {
   }
 
   MessageRef message_;                       // from make_head()
-  std::shared_ptr<SharedBytes> large_body_;  // null: the body is small; it grows up to the size of the message's body
+  std::shared_ptr<SharedBytes> large_body_;  // null for a small body; grows as the body arrives
   std::uint32_t received_bytes_ = 0;
 };
 

@@ -1,4 +1,4 @@
-// An action of a user: the subject of every check of permissions.
+// Describes an action that a user requests, as the input of a permission check.
 #pragma once
 
 #include <cstdint>
@@ -34,17 +34,17 @@ constexpr std::string_view name_of(Resource resource) {
   return kNames[static_cast<std::size_t>(resource)];
 }
 
-// Does not own its texts, so a check needs no allocation.
+// An action on a vhost, queue, exchange or topic. It does not own its strings, so a check needs no allocation.
 struct Access {
   VhostId vhost_id;
   std::string_view vhost;
   Resource resource = Resource::vhost;
-  Permission permission = Permission::configure;  // has no meaning for a vhost
-  std::string_view name = {};                     // of the queue or exchange; the default exchange is "amq.default"
-  std::string_view routing_key = {};              // of a topic
+  Permission permission = Permission::configure;  // ignored for a vhost
+  std::string_view name = {};                     // queue or exchange name; the default exchange is "amq.default"
+  std::string_view routing_key = {};              // only for a topic
 };
 
-// An Access that owns its texts, because a backend answers it later.
+// An Access that owns its strings, so that a backend can answer it later.
 struct Question {
   std::string vhost;
   Resource resource = Resource::vhost;
@@ -59,7 +59,7 @@ struct Question {
   std::size_t footprint_bytes() const { return sizeof(Question) + vhost.size() + name.size() + routing_key.size(); }
 };
 
-// Orders questions, and finds one by its Access.
+// Orders Questions, and allows looking one up by an Access.
 struct QuestionOrder {
   using is_transparent = void;
 
@@ -75,7 +75,7 @@ struct QuestionOrder {
 enum class Verdict : std::uint8_t {
   granted,
   refused,
-  unknown,  // only the user's backend knows
+  unknown,  // the user's backend must be asked
 };
 
 constexpr Verdict granted_if(bool is_granted) { return is_granted ? Verdict::granted : Verdict::refused; }

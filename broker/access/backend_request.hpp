@@ -1,4 +1,5 @@
-// The one effect and the one input with which a state machine asks a backend. server/auth carries them out.
+// The request and reply with which a state machine queries an authentication or authorization backend. server/auth
+// executes the requests.
 #pragma once
 
 #include <cstdint>
@@ -14,28 +15,28 @@
 
 namespace warren::access {
 
-// Is this a user, and which tags does it have?
+// Asks a backend to authenticate a user, and for the user's tags.
 struct UserQuestion {
   std::string name;
-  std::optional<Secret> password;  // none: a certificate has proven the name
-  std::string slow_hash = {};      // for the backend `internal`, which is asked only to compare the password with it
+  std::optional<Secret> password;  // none: the user is authenticated by a certificate
+  std::string slow_hash = {};      // for the `internal` backend, which only compares the password with this hash
 };
 
-// May this user have the access?
+// Asks a backend whether a user is authorized for an action.
 struct AccessQuestion {
-  PrincipalPtr user;  // has remote permissions
+  PrincipalPtr user;  // a user for whom has_remote_permissions() is true
   Question question;
 };
 
-// Chosen by the sender, to recognise the reply.
+// Matches a reply to its request. The sender chooses it.
 using RequestId = std::uint32_t;
 
 struct BackendRequest {
   RequestId id = 0;
   BackendUse to;
-  std::string address;  // of the client, without the port
+  std::string address;  // the client's address, without the port
   std::variant<UserQuestion, AccessQuestion> question;
-  bool is_explained = false;  // the backend itself must answer, and list its steps
+  bool is_explained = false;  // bypass caches, and have the backend list its steps
 
   static BackendRequest for_access(RequestId id, PrincipalPtr user, Question question, std::string address) {
     const BackendUse to = user->entry().authz;
@@ -43,25 +44,25 @@ struct BackendRequest {
   }
 };
 
-// Every request gets exactly one final reply, which one `overdue` may precede.
+// A backend's reply. Every request gets exactly one final reply, which may be preceded by one `overdue` reply.
 struct BackendReply {
   enum class Status : std::uint8_t {
     granted,
     refused,
-    failed,   // the backend is unreachable or silent, or its answer is invalid
-    busy,     // it was not asked, because too many requests wait for it
-    overdue,  // not final: the backend is slow, or has failed last time
+    failed,   // the backend is unreachable or unresponsive, or its answer is invalid
+    busy,     // the backend was not asked, because too many requests are waiting for it
+    overdue,  // not final: the backend is slow, or failed last time
   };
 
   Status status = Status::failed;
-  std::string reason = {};              // for the operator, unless it is granted; never has a secret
-  Identity identity = {};               // if a UserQuestion is granted
-  std::vector<std::string> steps = {};  // if the request is explained
+  std::string reason = {};              // explains a refusal or failure to the operator; contains no secret
+  Identity identity = {};               // set if a UserQuestion is granted
+  std::vector<std::string> steps = {};  // set if the request has `is_explained`
 
   static BackendReply refusal(std::string why) { return {Status::refused, std::move(why)}; }
   static BackendReply failure(std::string why) { return {Status::failed, std::move(why)}; }
 };
-// Equal requests share their reply.
+// Identical requests share one reply.
 using BackendReplyPtr = std::shared_ptr<const BackendReply>;
 
 }  // namespace warren::access

@@ -6,7 +6,7 @@
 
 namespace warren::access {
 
-// Returns a key that is equal for names that a directory may treat as equal. It ignores case, spaces, invisible
+// Returns a key that is equal for names that an LDAP directory may treat as equal. It ignores case, spaces, invisible
 // characters and Unicode compatibility forms (RFC 4518), and accents as Active Directory does. It also reduces
 // "DOMAIN\ann", "ann@domain" and "uid=ann,o=example" to "ann".
 //

@@ -55,7 +55,7 @@ bool LoginRules::is_loopback_only(std::string_view user, const ChainEntry& entry
 
 std::optional<std::string> throttled_name(const Credentials& credentials, const LoginRules& rules) {
   if (rules.uses(Backend::oauth2) && looks_like_token(credentials.password)) return std::nullopt;
-  // A longer name is never sent to the directory.
+  // A longer name is never sent to the LDAP directory.
   const bool reaches_directory = rules.uses(Backend::ldap) && credentials.user.size() <= limits::kExternalNameBytesMax;
   return reaches_directory ? directory_name_key(credentials.user) : credentials.user;
 }

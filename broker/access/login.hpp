@@ -1,4 +1,4 @@
-// One login on its way through the chain of backends (docs/guides/logins.md), for every protocol.
+// Authenticates one client against the chain of backends (docs/guides/logins.md). All protocols use it.
 #pragma once
 
 #include <cstdint>
@@ -14,13 +14,13 @@
 
 namespace warren::access {
 
-// The reason for a wrong password and for an unknown name in the catalog, as in RabbitMQ.
+// The refusal reason for both a wrong password and an unknown local user, as in RabbitMQ.
 inline constexpr std::string_view kInvalidCredentials = "invalid credentials";
 
 // From where the user guest may log in with its default password, if loopback_users does not list it.
 enum class GuestReach : std::uint8_t { anywhere, private_networks, loopback };
 
-// The operator's settings.
+// The operator's authentication settings.
 struct LoginRules {
   std::vector<ChainEntry> chain = {ChainEntry()};  // auth_backends; not empty
   std::set<std::string> loopback_users = {"guest"};
@@ -29,22 +29,23 @@ struct LoginRules {
   bool uses(Backend backend) const;
   bool has_external_backend() const;
   // Whether loopback_users covers a user that this entry of the chain has accepted. If the entry uses LDAP, every
-  // spelling that a directory may accept for a listed name is covered.
+  // spelling that the LDAP directory may accept for a listed name is covered.
   bool is_loopback_only(std::string_view user, const ChainEntry& entry) const;
 };
 
 struct Credentials {
   std::string user;
-  std::optional<Secret> password;  // none: a certificate has proven the name
-  std::string address = {};        // of the client, without the port
+  std::optional<Secret> password;  // none: the user is authenticated by a certificate
+  std::string address = {};        // the client's address, without the port
   bool is_loopback = false;        // the client is on this host
-  // The connection acts for somebody who may be anywhere: a proxy's client, or the author of a shovel. It is never
-  // local, whatever its address.
+  // The connection acts for someone who may be anywhere: a proxy's client, or the author of a shovel. It never counts
+  // as local, whatever its address.
   bool is_relayed = false;
 };
 
-// Returns the name under which LoginThrottle counts the failures of these credentials. None for a token: its clients
-// all send the same name, and a token cannot be guessed. With LDAP, all spellings of a name count together.
+// Returns the name under which LoginThrottle counts the failures of these credentials. Returns nullopt for a token,
+// because such clients all send the same name, and a token cannot be guessed. With LDAP, all spellings of a name count
+// together.
 std::optional<std::string> throttled_name(const Credentials& credentials, const LoginRules& rules);
 
 struct LoginResult {
@@ -56,36 +57,36 @@ struct LoginResult {
   };
 
   Status status = Status::refused;
-  PrincipalPtr user = {};   // null unless it is accepted
-  std::string reason = {};  // for the operator, with that of each backend; the client must not learn it
-  bool is_guess = false;    // it counts for LoginThrottle; a refusal that only an outage has caused does not
+  PrincipalPtr user = {};   // null unless the login is accepted
+  std::string reason = {};  // each backend's reason, for the operator; never shown to the client
+  bool is_guess = false;    // counts for LoginThrottle; false if only an outage caused the refusal
   bool has_outage = false;  // a backend has failed, so the credentials may be right
 };
 
-// The entries of the chain are tried in order, and the first that accepts wins. When a backend is overdue, the next
-// entry is tried while it is still being asked. So a dead backend locks no user of another one out.
+// One login in progress. The entries of the chain are tried in order, and the first that accepts wins. When a backend
+// is overdue, the next entry is tried in parallel, so that a dead backend does not lock out the users of the others.
 class Login {
  public:
   struct Options {
-    RequestId first_id = 0;      // the requests have this id and the next ones, one for each entry of the chain
+    RequestId first_id = 0;      // requests use consecutive ids from this one, one per chain entry
     bool prefers_cache = false;  // all remote backends count as cached
     bool is_explained = false;   // see steps()
   };
-  // Valid for one call. Requires: the same rules in every call.
+  // The environment of one call. Requires: the same rules in every call.
   struct Context {
     const broker::Catalog& catalog;
     const LoginRules& rules;
-    std::vector<BackendRequest>& requests;  // the caller sends them, and passes on their replies
+    std::vector<BackendRequest>& requests;  // output: the caller sends these, and passes the replies to on_reply()
   };
 
   Login(Credentials credentials, Options options) : credentials_(std::move(credentials)), options_(options) {}
 
-  // Call it once. A local user with a fast hash needs no request.
+  // Starts the login. Call it once. A local user with a fast password hash needs no backend request.
   void start(const Context& context);
-  // Ignores replies to other requests, and all after the result.
+  // Handles a backend's reply. Ignores replies to other requests, and any reply once the result is known.
   void on_reply(RequestId id, const BackendReply& reply, const Context& context);
 
-  // None while backends are being asked.
+  // The result, or nullopt while backends are still being asked.
   const std::optional<LoginResult>& result() const { return result_; }
   const Credentials& credentials() const { return credentials_; }
   // The lines for explain_login; empty unless the options ask for them.
@@ -99,19 +100,20 @@ class Login {
     ChainEntry entry;
     Stage stage = Stage::authenticating;
     bool is_overdue = false;
-    Identity identity = {};   // from the authentication
-    std::string reason = {};  // why it has ended
+    Identity identity = {};   // the result of the authentication
+    std::string reason = {};  // why the attempt ended
 
     const BackendUse& asked() const { return stage == Stage::authenticating ? entry.authn : entry.authz; }
   };
 
   void try_next_entries(const Context& context);
   void ask(std::size_t index, const Context& context);
-  // None: the driver must compare the password with a slow hash, which is then in the question.
+  // Authenticates a local user. Returns nullopt if the driver must compare the password with a slow hash, which is then
+  // stored in `question`.
   std::optional<BackendReply> ask_catalog(const Attempt& attempt, UserQuestion& question,
                                           const broker::Catalog& catalog);
   void take_answer(std::size_t index, const BackendReply& reply, const Context& context);
-  // Returns why the user may not log in from where it is; empty: it may.
+  // Returns why the user may not log in from the client's address, or an empty string if that is allowed.
   std::string why_too_far(const Attempt& attempt, const LoginRules& rules) const;
   void accept(Attempt& attempt, const LoginRules& rules);
   void refuse();
@@ -119,10 +121,10 @@ class Login {
 
   Credentials credentials_;
   Options options_;
-  std::vector<Attempt> attempts_;  // of the first entries of the chain
+  std::vector<Attempt> attempts_;  // one for each chain entry tried so far
   bool has_outage_ = false;        // a backend has failed, or was busy
   bool was_busy_ = false;
-  bool was_password_refused_ = false;  // by a backend that may know the user
+  bool was_password_refused_ = false;  // a backend that may know the user refused it
   std::optional<LoginResult> result_;
   std::vector<std::string> steps_;
 };

@@ -11,13 +11,13 @@
 
 namespace warren::access {
 
-// Every failed login uses up a part of the allowances of its address and user, which refill with time. Successful
-// logins use up nothing. Clients behind one proxy share an address, so a right password must get in beside wrong ones:
-// after a few failures logins are only delayed, right and wrong ones alike, so that a guess takes as long either way.
-// Only a flood of guesses that wait for their results blocks a user. Requires: `now` never decreases.
+// Every failed login uses up part of the allowances of its address and user, which refill over time. Successful logins
+// cost nothing. Clients behind a proxy share an address, so a correct password must still work while others are wrong.
+// After a few failures, logins are therefore only delayed, correct and wrong ones alike, so that the timing reveals
+// nothing. A user is blocked only by a flood of guesses that wait for their results. Requires: `now` never decreases.
 class LoginThrottle {
  public:
-  // Failures allowed at once, and the time that restores one of them.
+  // The number of failures allowed in a burst, and the time after which one more is allowed.
   static constexpr std::int64_t kFailuresPerUser = 20;
   static constexpr std::int64_t kRestorePerUser_ms = 1000;
   static constexpr std::int64_t kFailuresPerAddress = 200;
@@ -28,14 +28,14 @@ class LoginThrottle {
   // Maximum number of stored allowances. Beyond it, others are dropped.
   static constexpr std::size_t kAllowancesMax = 10'000;
 
-  // None: only the address counts; see throttled_name().
+  // The user name to throttle, or nullopt to throttle only by address; see throttled_name().
   using User = std::optional<std::string_view>;
 
   // Whether the client must wait for kDelay_ms before it learns the result of its login.
   bool delays(std::string_view address, User user, Instant now) const;
-  // Whether the login is refused, whatever its password is.
+  // Whether the login must be refused even if its password is correct.
   bool blocks(std::string_view address, User user, Instant now) const;
-  // Returns whether logins are delayed from this failure on.
+  // Records a failed login. Returns whether logins are delayed from this failure on.
   bool record_failure(std::string_view address, User user, Instant now);
 
   std::size_t size() const { return full_at_ms_.size(); }
@@ -55,7 +55,7 @@ class LoginThrottle {
   bool consume(std::uint64_t key, const Allowance& allowance, Instant now);
   void evict(Instant now);
 
-  // When the allowance is full again, by a hash of the allowance's kind, address and user.
+  // The time at which each allowance is full again, keyed by a hash of its kind, address and user.
   std::unordered_map<std::uint64_t, Instant> full_at_ms_;
 };
 

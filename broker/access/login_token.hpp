@@ -13,7 +13,8 @@ struct LoginClaim {
   WallSeconds end_s = 0;  // the token is expired from then on
 };
 
-// A token is valid only for the values with which it was signed. So a new password ends all logins of its user.
+// Signs and verifies tokens. A token is valid only for the values with which it was signed, so a password change
+// invalidates all tokens of that user.
 struct TokenSigner {
   std::string_view key;      // secret, and the same on all nodes
   std::string_view purpose;  // keeps the tokens of different protocols apart
@@ -21,11 +22,11 @@ struct TokenSigner {
 
   // Returns USER.END.SIGNATURE, with HMAC-SHA256 (RFC 2104). It needs no escapes in a URL or a cookie.
   std::string sign(const LoginClaim& claim) const;
-  // Compares in constant time. Does not look at the end of the claim.
+  // Verifies the token's signature in constant time. Does not check whether the token has expired.
   bool has_signed(std::string_view token) const;
 };
 
-// Returns what any text claims; only TokenSigner::has_signed() says whether that is true.
+// Parses a token without verifying it. Only TokenSigner::has_signed() tells whether the claim is genuine.
 LoginClaim claim_of(std::string_view token);
 
 }  // namespace warren::access

@@ -1,4 +1,4 @@
-// The permissions of a local user in a vhost (docs/reference/conformance.md, 8.7).
+// The permissions of a local user in a vhost.
 #pragma once
 
 #include <array>
@@ -18,7 +18,8 @@ namespace warren::access {
 // hangs; an invalid expression allows nothing. The common case, all permissions, only compares catalog versions.
 class UserPermissions {
  public:
-  // `user`: a name in the catalog. Requires: the same user and vhost in every call.
+  // Whether the user has this permission on the named resource. `user` is the name of a local user. Requires: the same
+  // user and vhost in every call.
   bool is_allowed(const broker::Catalog& catalog, VhostId vhost, std::string_view user, Permission right,
                   std::string_view name);
 
@@ -37,7 +38,7 @@ class UserPermissions {
 
   broker::CatalogVersion catalog_version_;  // version of the catalog at the last lookup
   bool allows_all_ = false;
-  std::unique_ptr<std::array<Rule, kPermissions>> rules_;  // null: all or no permissions
+  std::unique_ptr<std::array<Rule, kPermissions>> rules_;  // null: everything or nothing is allowed
 };
 
 }  // namespace warren::access

@@ -1,5 +1,5 @@
-// A user who has logged in. Every check of permissions takes one; a name alone gives no rights, because several
-// backends can have users of the same name.
+// An authenticated user. Every permission check takes a Principal; a name alone gives no rights, because several
+// backends can have users with the same name.
 #pragma once
 
 #include <cstdint>
@@ -36,7 +36,7 @@ constexpr std::string_view name_of(Backend backend) {
 
 struct BackendUse {
   Backend backend = Backend::internal;
-  bool is_cached = false;  // its answers may come from the node's cache
+  bool is_cached = false;  // the backend's answers may come from the node's cache
 
   bool operator==(const BackendUse&) const = default;
 };
@@ -44,61 +44,64 @@ struct BackendUse {
 // One entry of the setting auth_backends.
 struct ChainEntry {
   BackendUse authn = {};  // checks the password
-  BackendUse authz = {};  // has the permissions
+  BackendUse authz = {};  // supplies the permissions
 
   bool uses(Backend backend) const { return authn.backend == backend || authz.backend == backend; }
   bool is_internal() const { return authn.backend == Backend::internal && authz.backend == Backend::internal; }
   bool operator==(const ChainEntry&) const = default;
 };
 
-// The user as a backend has found it.
+// The user's attributes as a backend reported them.
 struct Identity {
   std::string name;                           // at most limits::kExternalNameBytesMax; may be empty
-  std::vector<std::string> tags = {};         // without those in the catalog
-  WallMs ends_at_ms = kNever;                 // of a token
-  std::shared_ptr<const Scopes> scopes = {};  // of a token
-  std::string dn = {};                        // of the user's entry in a directory
+  std::vector<std::string> tags = {};         // excludes the tags in the catalog
+  WallMs ends_at_ms = kNever;                 // when the token expires
+  std::shared_ptr<const Scopes> scopes = {};  // the token's scopes
+  std::string dn = {};                        // the DN of the user's LDAP entry
   bool needs_password = false;                // the backend binds as this user for later questions
 };
 
 class Principal;
 using PrincipalPtr = std::shared_ptr<const Principal>;
 
-// Immutable, so connections, requests and threads share it.
+// An authenticated user. Immutable, so that connections, requests and threads can share it.
 class Principal {
  public:
-  // May do everything. It stands for the control socket and for the node itself, and no login yields it.
+  // The operator, who may do everything. It represents the control socket and the node itself; no login produces it.
   static PrincipalPtr of_operator();
   // A local user. It has no rights while the catalog has no user of this name.
   static PrincipalPtr of_local_user(std::string name);
-  // `password` is kept only if the identity needs it. Requires: the identity has scopes if `entry.authz` is oauth2.
+  // A user that `entry` has authenticated. `password` is kept only if the identity needs it. Requires: the identity
+  // includes scopes if `entry.authz` is oauth2.
   static PrincipalPtr of_login(ChainEntry entry, Identity identity, const Secret& password);
 
-  // For people: lists, logs and events. Empty only for the operator; RabbitMQ has the same word for a user without one.
+  // The display name for lists, logs and events. Empty only for the operator. A user without a name gets the same
+  // placeholder as in RabbitMQ.
   std::string_view name() const {
     return identity_.name.empty() && !is_operator_ ? "unknown" : std::string_view(identity_.name);
   }
-  // Equal only for the same user: the name if is_in_catalog(), and otherwise a text that also has the backend. Limits
-  // and quotas count by it, and it identifies the user to other nodes. Empty only for the operator.
+  // The unique identifier of the user: the name if is_in_catalog(), and otherwise a string that also includes the
+  // backend. Limits and quotas are counted by it, and it identifies the user to other nodes. Empty only for the
+  // operator.
   const std::string& account() const { return account_; }
 
   bool is_operator() const { return is_operator_; }
-  // The catalog has checked the password, or has the permissions. Then its tags and limits apply, and the user's
-  // connections end when it is deleted.
+  // Whether the catalog checked the password or supplies the permissions. If so, the catalog's tags and limits apply,
+  // and the user's connections are closed when the user is deleted.
   bool is_in_catalog() const { return !is_operator_ && entry_.uses(Backend::internal); }
   bool has_catalog_permissions() const { return !is_operator_ && entry_.authz.backend == Backend::internal; }
-  // Each access needs an answer of the backend entry().authz.
+  // Whether each access must be authorized by the remote backend entry().authz.
   bool has_remote_permissions() const {
     return entry_.authz.backend == Backend::http || entry_.authz.backend == Backend::ldap;
   }
-  // Returns the tags from the backends, and the present ones of the catalog. The operator has none, and needs none.
+  // Returns the tags from the backends, and the current ones from the catalog. The operator has none, and needs none.
   std::vector<std::string> tags(const broker::Catalog& catalog) const;
   bool has_tag(const broker::Catalog& catalog, std::string_view tag) const;
 
   // The entry of the chain that has accepted the login.
   const ChainEntry& entry() const { return entry_; }
   const Identity& identity() const { return identity_; }
-  // Empty unless the identity needs it.
+  // The user's password. Empty unless the backend needs it for later requests (Identity::needs_password).
   const Secret& password() const { return password_; }
 
  private:
@@ -111,7 +114,7 @@ class Principal {
   const std::string account_;
 };
 
-// Returns the name in Principal::account().
+// Extracts the user name from a Principal::account() string.
 std::string_view name_in_account(std::string_view account);
 
 }  // namespace warren::access

@@ -11,22 +11,22 @@
 
 namespace warren::access {
 
-// A grant that is in use is asked for again in the second half of its life. So a busy client never waits for that, and
-// does not notice a short outage of the backend. Requires: `now` never decreases.
+// A cache of grants. A grant that is in use is refreshed in the second half of its lifetime, so a busy client never
+// waits for the backend and does not notice a short outage. Requires: `now` never decreases.
 class RememberedGrants {
  public:
-  // A holder may rely on the result of use() for kUse_ms, so a grant counts for a minute at most.
+  // The caller may rely on the result of use() for this long, so a grant is valid for at most a minute.
   static constexpr Instant kUse_ms = 1000;
   static constexpr Instant kLifetime_ms = 60'000 - kUse_ms;
   static constexpr Instant kRefreshAfter_ms = 30'000;
   static constexpr Instant kRefreshRetry_ms = 5000;
-  // Beyond it, the grant that was used least recently is dropped.
+  // The size limit of the cache. Beyond it, the least recently used grant is dropped.
   static constexpr std::size_t kBytesMax = 32 << 10;
 
   enum class Found : std::uint8_t {
     none,
     fresh,
-    aging,  // it still counts, and the caller must ask for it again
+    aging,  // the grant is still valid, but the caller must refresh it
   };
 
   Found use(const Access& access, Instant now);
@@ -41,11 +41,11 @@ class RememberedGrants {
     Instant used_at;
   };
 
-  // `wanted`: an Access or a Question.
+  // Returns the matching grant, or null. `wanted` is an Access or a Question.
   Grant* find(const auto& wanted) const;
 
   broker::HashIndex<std::unique_ptr<Grant>> grants_;
-  std::size_t bytes_ = 0;  // the footprint of their questions
+  std::size_t bytes_ = 0;  // memory used by the questions of all grants
 };
 
 }  // namespace warren::access

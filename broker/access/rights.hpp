@@ -1,4 +1,4 @@
-// Decides whether a principal may have an access.
+// Decides whether a principal is authorized for an action.
 #pragma once
 
 #include <string_view>
@@ -11,22 +11,24 @@
 
 namespace warren::access {
 
-// Keeps the compiled permissions of a local user, so one object serves one vhost on one shard.
+// A user's rights in one vhost. It caches the compiled permissions of a local user, so it serves one vhost on one
+// shard.
 class Rights {
  public:
-  // Before a login: every access is refused.
+  // The rights of an unauthenticated client: every access is refused.
   Rights() = default;
   explicit Rights(PrincipalPtr user) : user_(std::move(user)) {}
 
-  // Null before a login.
+  // The authenticated user, or null before the login.
   const PrincipalPtr& user() const { return user_; }
 
-  // Unknown only if the user has remote permissions. Requires: the same vhost and catalog in every call.
+  // Checks an access. Returns Verdict::unknown only if the user has remote permissions. Requires: the same vhost and
+  // catalog in every call.
   Verdict check(const broker::Catalog& catalog, const Access& access);
-  // The following checks get the catalog of another shard, whose versions cannot be compared with the former ones.
+  // Drops the cached permissions. Call it when moving to another shard, whose catalog versions are not comparable.
   void forget_catalog() { permissions_ = {}; }
 
-  // The user's token has ended: every access is refused from now on.
+  // Call when the user's token has expired. Every access is refused from then on.
   void end() { has_ended_ = true; }
   bool has_ended() const { return has_ended_; }
 

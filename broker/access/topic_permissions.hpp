@@ -1,4 +1,4 @@
-// The permissions of a local user for the routing keys of topic exchanges (docs/reference/conformance.md, 8.7).
+// The permissions of a local user for the routing keys of topic exchanges.
 #pragma once
 
 #include <optional>
@@ -15,12 +15,13 @@ namespace warren::access {
 // Caches the last few compiled regular expressions. An invalid expression allows nothing.
 class TopicPermissions {
  public:
-  // `user`: a name in the catalog. Requires: the access is to a topic, to write or read.
+  // Whether the user may use the routing key. `user` is the name of a local user. Requires: `access` is a write or read
+  // access to a topic.
   bool is_allowed(const broker::Catalog& catalog, std::string_view user, const Access& access);
 
  private:
   struct Rule {
-    std::string text;  // with replaced variables
+    std::string text;  // the pattern after variable expansion
     std::optional<Regex> pattern;
   };
   static constexpr std::size_t kRulesMax = 8;

@@ -8,7 +8,7 @@
 namespace warren::broker {
 
 bool is_same_binding(const BindingDefinition& a, const BindingDefinition& b);
-// A table_hash() that is equal for the same binding.
+// Returns a table_hash() that is equal for identical bindings.
 std::uint64_t hash_binding(const BindingDefinition& binding);
 
 }  // namespace warren::broker

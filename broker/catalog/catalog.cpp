@@ -27,7 +27,7 @@ bool Catalog::is_awaited(const QueueDefinition& queue) const {
 }
 
 void Catalog::set_cluster_state(const ClusterState& cluster_state) {
-  // A new situation means that a node has come or gone, so a cached route may lead to a queue that is about to end.
+  // A new cluster mode means that a node has come or gone, so a cached route may lead to a queue that is about to end.
   if (cluster_state.reported != cluster_state_.reported) invalidate_caches();
   cluster_state_ = cluster_state;
 }

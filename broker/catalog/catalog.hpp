@@ -9,34 +9,35 @@
 
 namespace warren::broker {
 
-// No command changes the local knowledge that this class adds, no snapshot contains it, and reset() keeps it.
+// Adds this node's local knowledge to the replicated catalog. No command changes that knowledge, no snapshot contains
+// it, and reset() keeps it.
 class Catalog : public ReplicatedCatalog {
  public:
-  // Invalidates cached routes if anything has changed.
+  // Sets what this node knows about its peers. Invalidates cached routes if anything has changed.
   void set_peers(PeerStates peers);
   const PeerStates& peers() const { return peers_; }
   PeerState peer(NodeId id) const { return state_of(peers_, id); }
 
   // Whether the node can respond to requests: it is running, and this node has recently received messages from it.
   bool node_reachable(NodeId id) const;
-  // Whether clients may use the node: it is reachable, or may be so again, and they wait for it. A batch for such a
-  // node is late, but not lost (decision 33).
+  // Whether clients may use the node: it is reachable, or may become reachable again and clients wait for that. A batch
+  // for such a node is late, but not lost (decision 33).
   bool node_available(NodeId id) const;
-  // Whether the queue will be deleted with the process of its owner, unless that turns out to run.
+  // Whether the queue is transient and its owner's process seems to have ended, so that it will probably be deleted.
   bool is_ending(const QueueDefinition& queue) const { return !queue.durable && peer(queue.owner).is_ending; }
   // Whether clients wait for this queue even if its owner is not available: the queue is replicated, so it will serve
   // again when the owner or a majority returns, and the owner is not overdue.
   bool is_awaited(const QueueDefinition& queue) const;
 
-  // What this node may do at present. Invalidates cached routes if its situation changes.
+  // Sets what this node may currently do. Invalidates cached routes if the cluster mode changes.
   void set_cluster_state(const ClusterState& cluster_state);
   const ClusterState& cluster_state() const { return cluster_state_; }
 
-  // The basis of a route that is found in this catalog now.
+  // Returns the RouteBasis to attach to a route that is computed from this catalog now.
   RouteBasis route_basis(Instant now) const {
     return cluster_state_.is_stale(now) ? RouteBasis() : RouteBasis::current_in(counters().generations.current());
   }
-  // Why this catalog lacks a queue of a route with that basis.
+  // Returns why a queue is missing from this catalog, given the basis of the route that named it.
   Absence explain_absence(RouteBasis route) const { return route.explain_absence(counters().generations.current()); }
 
  private:

@@ -1,6 +1,6 @@
-// Validates definitions and returns RabbitMQ's error replies. Sessions check before they propose; apply() checks again,
-// and its result counts. Each check returns nullopt if the definition is valid. Sessions check permissions and
-// exclusive owners themselves, in between.
+// Validates definitions and returns RabbitMQ's error replies. Sessions run these checks before they propose a command;
+// apply() repeats them, and its result is authoritative. Each check returns nullopt if the definition is valid.
+// Sessions check permissions and exclusive owners themselves, in between.
 #pragma once
 
 #include <optional>
@@ -20,86 +20,90 @@ using CheckError = std::optional<ClientError>;
 // The exchange argument that names the exchange for unrouted messages.
 inline constexpr std::string_view kAlternateExchange = "alternate-exchange";
 
-// "exchange 'x' in vhost '/'", "queue 'q' in vhost '/'".
+// Return descriptions for error messages: "exchange 'x' in vhost '/'", "queue 'q' in vhost '/'".
 std::string describe_exchange(std::string_view name, std::string_view vhost);
 std::string describe_queue(std::string_view name, std::string_view vhost);
 
-// 404: "no exchange 'x' in vhost '/'", "no queue 'q' in vhost '/'".
+// Return a 404 error: "no exchange 'x' in vhost '/'", "no queue 'q' in vhost '/'".
 ClientError exchange_not_found(std::string_view name, std::string_view vhost);
 ClientError queue_not_found(std::string_view name, std::string_view vhost);
 
-// The text that RabbitMQ's command line tools show.
+// Returns the error for an unknown vhost, worded as in RabbitMQ's command line tools.
 ClientError unknown_vhost(std::string_view name);
 
-// 404, for a command whose vhost was deleted in the meantime.
+// Returns the 404 error for a command whose vhost was deleted in the meantime.
 ClientError vhost_deleted();
 
-// A new queue, exchange, binding or consumer has at most limits::kArgumentsMax arguments. Checked only before a
-// proposal, because earlier versions have stored more.
+// Checks that a new queue, exchange, binding or consumer has at most limits::kArgumentsMax arguments. Checked only
+// before a proposal, because data from earlier versions may contain more.
 CheckError check_argument_count(const amqp::Table& arguments);
 
 // ---- exchange.declare, in the order of RabbitMQ's checks ----
 
-// The type is registered.
+// Checks that the type is registered.
 CheckError check_exchange_type(std::string_view type);
-// The name is not that of the default exchange. Also for passive declares, deletes and binds.
+// Checks that the name is not that of the default exchange. Also used for passive declares, deletes and binds.
 CheckError check_not_default_exchange(std::string_view name);
-// A new name is not reserved.
+// Checks that a new name is not reserved.
 CheckError check_exchange_name_not_reserved(std::string_view name);
-// The argument alternate-exchange is a string.
+// Checks that the argument alternate-exchange is a string.
 CheckError check_alternate_exchange(const ExchangeDefinition& wanted, std::string_view vhost);
-// The type accepts the arguments. Requires: the type is registered.
+// Checks that the type accepts the arguments. Requires: the type is registered.
 CheckError check_exchange_arguments(const ExchangeDefinition& wanted);
-// The five checks above in their order, for an exchange that does not exist.
+// Runs the five checks above in order, for an exchange that does not exist.
 CheckError check_new_exchange(const ExchangeDefinition& wanted, std::string_view vhost);
-// The exchange does not ask for deduplication. Checked only before a proposal, because version 0.5.0 accepts it.
+// Checks that the exchange does not ask for deduplication. Checked only before a proposal, because version 0.5.0
+// accepts it.
 CheckError check_no_deduplication(const ExchangeDefinition& wanted, std::string_view vhost);
-// The existing exchange has the wanted properties. Arguments other than alternate-exchange are not compared.
+// Checks that the existing exchange has the wanted properties. Arguments other than alternate-exchange are not
+// compared.
 CheckError check_exchange_equivalence(const ExchangeDefinition& existing, const ExchangeDefinition& wanted,
                                       std::string_view vhost);
 
 // ---- exchange.delete ----
 
-// The name is neither the default exchange's nor reserved. Also checked for exchanges that do not exist.
+// Checks that the name is neither the default exchange's nor reserved. Also checked for exchanges that do not exist.
 CheckError check_exchange_deletable(std::string_view name, std::string_view vhost);
-// The exchange has no outgoing bindings.
+// Checks that the exchange has no outgoing bindings.
 CheckError check_exchange_unused(const Exchange& exchange, std::string_view vhost);
 
 // ---- parameters ----
 
-// Name, component and value have valid lengths. Does not read the value.
+// Checks the lengths of the name, component and value. Does not parse the value.
 CheckError check_parameter(const SetParameter& wanted);
 
 // ---- vhosts ----
 
-// Description and tags have valid lengths.
+// Checks the lengths of the description and the tags.
 CheckError check_vhost_metadata(const VhostMetadata& wanted);
 
 // ---- queue limit ----
 
-// The queues that the vhost's limit still allows; see ReplicatedCatalog::limited_queue_count().
+// Returns how many more queues the vhost's limit allows; see ReplicatedCatalog::limited_queue_count().
 std::size_t queue_room(const ReplicatedCatalog& catalog, VhostId vhost);
-// The vhost has room for this many more. `action`: for the error text, after "cannot".
+// Checks that the vhost's limit allows `count` more queues. `action` follows "cannot" in the error message.
 CheckError check_queue_room(const ReplicatedCatalog& catalog, VhostId vhost, std::size_t count,
                             const std::string& action);
-// The vhost has room for the queue, with the partitions that its declaration asks for.
+// Checks that the vhost's limit allows the queue, including the partitions that its declaration asks for.
 CheckError check_queue_limit(const ReplicatedCatalog& catalog, const QueueDefinition& wanted);
 
 // ---- queue owner ----
 
-// The owner is a member of the cluster. For a transient queue the owner must run, and for an exclusive queue the node
-// of its session: the queue is deleted when that process ends. Not checked while the catalog has no nodes.
+// Checks that the owner is a member of the cluster. For a transient queue the owner must be running, and for an
+// exclusive queue the node of its session: the queue is deleted when that process ends. Not checked while the catalog
+// has no nodes.
 CheckError check_queue_owner(const ReplicatedCatalog& catalog, const QueueDefinition& wanted);
 
 // ---- bind and unbind ----
 
-// Neither end is the default exchange. The only check for an unbind.
+// Checks that neither end is the default exchange. This is the only check for an unbind.
 CheckError check_binding_names(const Bind& bind);
-// Both ends exist. A missing source is reported first.
+// Checks that both ends exist. A missing source is reported first.
 CheckError check_binding_endpoints(const ReplicatedCatalog& catalog, const Bind& bind);
-// The source's type accepts routing key, arguments and kind of destination. Requires: the source exists.
+// Checks that the source's type accepts the routing key, arguments and kind of destination. Requires: the source
+// exists.
 CheckError check_binding_arguments(const ReplicatedCatalog& catalog, const Bind& bind);
-// The three checks above, in this order.
+// Runs the three checks above, in this order.
 CheckError check_bind(const ReplicatedCatalog& catalog, const Bind& bind);
 
 // Refuses a new queue, or an exchange if `type` is none, whose policy cannot be found within the limits of a search.

@@ -10,19 +10,19 @@
 
 namespace warren::broker {
 
-// A node is in exactly one situation. If several descriptions fit, the last one applies.
+// A node is in exactly one cluster mode. If several descriptions fit, the last one applies.
 enum class ClusterMode : std::uint8_t {
-  majority,       // it reaches a majority of the voters, including a disc node
-  no_disc_node,   // it reaches a majority, but no disc node
-  pair_survivor,  // it continues without the only other node of its cluster
-  unsure,         // it cannot prove that its definitions are current: it was paused or marked down, or it lags
-  minority,       // it reaches no majority
+  majority,       // the node reaches a majority of the voters, including a disc node
+  no_disc_node,   // the node reaches a majority, but no disc node
+  pair_survivor,  // the node continues without the only other node of its cluster
+  unsure,         // the node cannot prove that its definitions are current: it was paused, marked down or lags
+  minority,       // the node reaches no majority
 };
 
 enum class Activity : std::uint8_t {
   route,               // report that an exchange or queue does not exist; known destinations are always routed to
   confirm,             // confirm publishes to its queues; a replicated queue also needs its replicas
-  deliver,             // deliver from its queues; likewise
+  deliver,             // deliver from its queues; a replicated queue also needs its replicas
   fail_over,           // give the replicated queues of an absent node new owners
   drop,                // drop or return a message that reaches no queue
   clean_up,            // delete exclusive, auto-delete, expired and orphaned transient queues
@@ -31,7 +31,7 @@ enum class Activity : std::uint8_t {
 
 enum class Permit : std::uint8_t {
   yes,
-  no,              // clients wait for as long as the situation may end within the wait limit, and are then refused
+  no,              // clients wait while the mode may still end within the wait limit, and are then refused
   if_current,      // only while the node's definitions are known to be current
   if_disc_node,    // only while a disc node is reachable, which may be this node
   unless_stalled,  // not just after a stall of this process, during which its queues may have failed over
@@ -58,10 +58,10 @@ constexpr std::string_view cluster_mode_text(ClusterMode cluster_mode) {
   return kTexts[static_cast<std::size_t>(cluster_mode)];
 }
 
-// A node's situation, with the facts on which its permits depend. The controller determines it, and gives it to every
-// shard. The default is that of a single node.
+// A node's cluster mode, with the facts on which its permits depend. The controller determines it, and passes it to
+// every shard. The default values describe a single node.
 struct ClusterState {
-  ClusterMode reported = ClusterMode::majority;  // when the controller last looked; see cluster_mode()
+  ClusterMode reported = ClusterMode::majority;  // as of the controller's last check; see cluster_mode()
   bool has_disc_node = true;                     // a disc voter is reachable
   bool is_stalled = false;                       // see Permit::unless_stalled
   // Until this time on the node's clock, no client has been told of a declaration that this node lacks. It is a time
@@ -79,7 +79,8 @@ struct ClusterState {
 
   friend bool operator==(const ClusterState&, const ClusterState&) = default;
 
-  // Whether a client may have been told of a declaration that this node lacks. A route that is found now is then stale.
+  // Whether a client may have been told of a declaration that this node lacks. If so, a route that is computed now may
+  // be out of date.
   bool is_stale(Instant now) const { return now >= current_until; }
 
   ClusterMode cluster_mode(Instant now) const {

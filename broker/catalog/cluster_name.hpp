@@ -8,8 +8,8 @@
 namespace warren::broker {
 
 // Returns the name from set_cluster_name, or else `configured`, or else the name of the oldest node, so that all nodes
-// agree. `configured`: this node's setting cluster_name; empty: it is not set. The result is empty before the catalog
-// has a node, and is valid until the catalog changes.
+// agree. `configured`: this node's cluster_name setting, or empty if it is not set. The result is empty before the
+// catalog has a node, and is valid until the catalog changes.
 inline std::string_view cluster_name_of(const ReplicatedCatalog& catalog, std::string_view configured) {
   if (!catalog.cluster_name().empty()) return catalog.cluster_name();
   if (!configured.empty()) return configured;

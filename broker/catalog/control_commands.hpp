@@ -19,7 +19,7 @@ CheckError check_pausable(const ReplicatedCatalog& catalog, const QueueDefinitio
 // proposal.
 CheckError check_controls_supported(const ReplicatedCatalog& catalog, const QueueDefinition& wanted);
 
-// Lives for one command.
+// Applies one command that updates or pauses a queue. The object lives for that command only.
 class ReplicatedCatalog::ControlCommands {
  public:
   ControlCommands(ReplicatedCatalog& catalog, Changes& changes) : catalog_(catalog), changes_(changes) {}
@@ -28,7 +28,7 @@ class ReplicatedCatalog::ControlCommands {
   CheckError execute(const SetPaused& command);
 
  private:
-  // Null if there is no such queue, or clients cannot name it.
+  // Returns the queue, or null if it does not exist or is hidden from clients.
   const QueueDefinition* find(QueueId id) const;
   // Gives the queue and all its partitions the arguments and controls of `next`.
   void apply(const QueueDefinition& queue, const QueueDefinition& next);

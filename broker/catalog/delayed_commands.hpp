@@ -8,18 +8,19 @@
 
 namespace warren::broker {
 
-// Lives for one command.
+// Applies one command's effects on delayed queues. The object lives for that command only.
 class ReplicatedCatalog::DelayedCommands {
  public:
   DelayedCommands(ReplicatedCatalog& catalog, Changes& changes) : catalog_(catalog), changes_(changes) {}
 
   // Creates the queue of a new exchange. It is durable even if the exchange is not.
   void add_queue(const ExchangeDefinition& exchange);
-  // A node was removed. The queues that only it had begin again without messages, because their exchanges stay.
+  // Recreates, without messages, the delayed queues whose only replica was on a removed node, because their exchanges
+  // remain.
   void replace_lost(NodeId node);
 
  private:
-  // Prefers running nodes with few queues. None: only witnesses are left.
+  // Chooses an owner, preferring running nodes with few queues. Returns none if only witnesses are left.
   NodeId choose_owner() const;
   std::vector<QueueRecord*> queues() const;
 

@@ -9,7 +9,7 @@ namespace {
 constexpr std::size_t kRecordBytes = 256;
 // With the state that its owner has even for an empty queue.
 constexpr std::size_t kQueueBytes = 5 * kRecordBytes;
-// A level of priority, with the first message of it, which paging leaves in memory.
+// The state of one priority, including its first message, which paging leaves in memory.
 constexpr std::size_t kLevelBytes = 512;
 // A topic exchange has a node for each word of a key.
 constexpr std::size_t kWordBytes = 96;

@@ -10,13 +10,13 @@
 
 namespace warren::broker {
 
-// A decoded table takes many times the size of its encoding.
+// Estimates the memory of a decoded table, which is many times the size of its encoding.
 std::size_t footprint_bytes(const amqp::Table& table);
-// With the state of the exchange, or of the queue without messages.
+// These estimates include the runtime state of the exchange, or of the queue without messages.
 std::size_t footprint_bytes(const ExchangeDefinition& exchange);
 std::size_t footprint_bytes(const QueueDefinition& queue);
 std::size_t footprint_bytes(const PolicyDefinition& policy);
-// With what the type of its exchange keeps for it.
+// The estimate includes the routing data that the exchange type keeps for the binding.
 std::size_t binding_footprint_bytes(std::string_view routing_key, const amqp::Table& arguments);
 std::size_t parameter_footprint_bytes(std::string_view value);
 

@@ -6,7 +6,8 @@
 
 namespace warren::broker {
 
-// Lives for one command. When a node or its process ends, so do the queues that only it had.
+// Applies one command about a node, and lives for that command only. When a node is removed or its process ends, the
+// queues that existed only there are deleted.
 class ReplicatedCatalog::NodeCommands {
  public:
   NodeCommands(ReplicatedCatalog& catalog, Changes& changes) : catalog_(catalog), changes_(changes) {}
@@ -20,17 +21,18 @@ class ReplicatedCatalog::NodeCommands {
   CheckError execute(const SetNodeHealth& command);
   CheckError execute(const SetClusterName& command);
 
-  // Executes the command with the failover of all mirrored queues.
+  // Marks the node as down, and fails over all its mirrored queues.
   void mark_down(const NodeDown& command);
 
   // Returns whether the command, which was just applied, has changed only a part of a node's queues.
   static bool is_unfinished(const ReplicatedCatalog& catalog, const Command& command);
 
  private:
-  // Takes a part of its mirrored queues from a running node. Returns false without any change if one command may take
-  // all. The reason of the first part holds for all.
+  // Removes a running node from some of its mirrored queues. Returns false without any change if one command can handle
+  // all of them. The reason given for the first part applies to all parts.
   bool leave_some_queues(NodeDefinition& node, NodeExit reason);
-  // Takes all of them, and ends NodeDefinition::leaving. Requires: the node is no longer marked as running.
+  // Removes the node from all its mirrored queues, and clears NodeDefinition::leaving. Requires: the node is no longer
+  // marked as running.
   void leave_all_queues(NodeDefinition& node, NodeExit reason);
   // Deletes the auto-delete exchanges that have lost their last binding with queues of the node.
   void delete_unused(NodeId node);
@@ -38,7 +40,7 @@ class ReplicatedCatalog::NodeCommands {
   void remove_process_state(NodeId node);
   // Replaces the node's process by a new one. `unnoticed`: no NodeDown came for the former process.
   void restart_process(NodeDefinition& node, bool unnoticed);
-  // Commits the lowest feature level of all members, if that is higher.
+  // Commits the lowest feature level of all members, if that is higher than the committed level.
   void raise_feature_level();
   bool is_other_running(NodeId node) const;
   // Returns why the last steps of the node's decommission must not be taken now.

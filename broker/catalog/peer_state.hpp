@@ -10,31 +10,32 @@
 namespace warren::broker {
 
 struct PeerState {
-  // What the cluster has committed.
+  // The peer's state as the cluster has committed it.
   enum class Committed : std::uint8_t {
     running,
-    down,   // its replicated queues have failed over, but its process may return with the others
-    ended,  // its process is gone, and so are its transient queues
+    down,   // the peer's replicated queues have failed over, but its process may return with the others
+    ended,  // the peer's process is gone, and so are its transient queues
   };
-  // What this node has observed. It needs no majority, so no client waits for a commit that cannot happen.
+  // The peer's state as this node has observed it. It needs no majority, so no client waits for a commit that cannot
+  // happen.
   enum class Observed : std::uint8_t {
     responsive,
-    unresponsive,  // it has not answered for a while
-    failed,        // its process seems to have ended, or the wait limit has passed
+    unresponsive,  // the peer has not answered for a while
+    failed,        // the peer's process seems to have ended, or the wait limit has passed
   };
 
   NodeId node;
   Committed committed = Committed::running;
   Observed observed = Observed::responsive;
-  bool is_ending = false;   // its process seems to have ended, so its transient queues will probably be deleted
-  bool is_overdue = false;  // it has been absent for the wait limit, so clients stop waiting for its replicated queues
-  bool seems_gone = false;  // it is down, and its port has refused connections for a while; implies `is_ending`
+  bool is_ending = false;   // the peer's process seems to have ended, so its transient queues will probably be deleted
+  bool is_overdue = false;  // absent for the wait limit, so clients stop waiting for its replicated queues
+  bool seems_gone = false;  // the peer is down and its port has refused connections for a while; implies `is_ending`
 
   friend bool operator==(const PeerState&, const PeerState&) = default;
 
-  // Whether the catalog lists it as running, but elections and the majorities of queues must treat it as down.
+  // Whether the catalog lists the peer as running, but elections and the majorities of queues must treat it as down.
   bool is_missing() const { return committed == Committed::running && observed != Observed::responsive; }
-  // Whether clients and batches may still wait for it.
+  // Whether clients and batches may still wait for the peer.
   bool may_be_awaited() const { return observed != Observed::failed; }
 };
 

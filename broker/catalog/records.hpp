@@ -32,7 +32,7 @@ struct Binding {
 using BindingsFrom = IntrusiveList<Binding, &Binding::source_links>;
 using BindingsTo = IntrusiveList<Binding, &Binding::destination_links>;
 
-// The bindings form an intrusive list, so that an unbound queue needs only two words for them.
+// A queue in the catalog. Its bindings form an intrusive list, so an unbound queue needs only two words for them.
 struct QueueRecord {
   QueueDefinition definition;
   mutable PolicyList::Match policy;  // may be outdated: see ReplicatedCatalog::policy_of()
@@ -40,7 +40,7 @@ struct QueueRecord {
   ListLinks exclusive_links;  // in the list of one session's exclusive queues
 };
 
-// Valid until the command that deletes the exchange is applied.
+// An exchange in the catalog. Pointers to it are valid until the command that deletes it is applied.
 struct Exchange {
   Exchange();
   ~Exchange();
@@ -49,7 +49,7 @@ struct Exchange {
 
   ExchangeDefinition definition;
   const ExchangeTypeInfo* type_info = nullptr;  // see routing_type_of()
-  QueueRecord* delayed_queue = nullptr;         // null: it holds no messages
+  QueueRecord* delayed_queue = nullptr;         // null unless this is a delayed exchange
   std::unique_ptr<ExchangeType> type;
   mutable PolicyList::Match policy;  // may be outdated: see ReplicatedCatalog::policy_of()
   BindingsFrom outgoing;

@@ -36,10 +36,12 @@ class ReplicatedCatalog {
   // connection: permissions, exclusive owners, equivalence of queues.
   Result<CatalogChanges, ClientError> apply(const Command& command);
 
-  // Returns the command that continues one of which apply() has just done only a part; none: it is complete. The caller
-  // proposes it. Removals of many objects and changes of the mirrors of many queues have parts (decision 55).
+  // Returns the follow-up for a command that apply() has just executed in part, or nullopt if the command is complete.
+  // The caller proposes the follow-up. Commands that remove many objects or change the mirrors of many queues are split
+  // into parts (decision 55).
   std::optional<Command> rest_of(const Command& command) const;
-  // Returns the next part of VhostDefinition::reassign_from; none: there is none, or no such vhost.
+  // Returns the command that continues the reassignment at VhostDefinition::reassign_from, or nullopt if none is
+  // pending or `vhost` is null.
   std::optional<Command> next_reassignment(const VhostDefinition* vhost) const;
 
   // Fills this catalog from stored definitions; equal definitions make equal catalogs. It rejects nothing: it skips
@@ -64,8 +66,8 @@ class ReplicatedCatalog {
     bool is_by_operator = false;              // queues with members do not wait for a majority of the nodes
     bool makes_disc_node = true;              // a founder that is a ram node stores the definitions from now on
     bool is_from_backup = false;              // see GenerationStart
-    std::uint64_t doubtful_revisions = 0;     // likewise
-    std::uint64_t doubtful_queues = 0;        // likewise
+    std::uint64_t doubtful_revisions = 0;     // see GenerationStart
+    std::uint64_t doubtful_queues = 0;        // see GenerationStart
   };
   // Starts a new generation after a forced recovery: this node continues with a log of its own, and other nodes may do
   // the same. From now on this node assigns epochs and queue ids that no other generation assigns, because messages on
@@ -93,7 +95,7 @@ class ReplicatedCatalog {
 
   const NodeDefinition* node(NodeId id) const;
   const NodeDefinition* find_node(std::string_view name) const;
-  // Returns false for an unknown node.
+  // Whether the node is marked as running. False for an unknown node.
   bool node_running(NodeId id) const;
   // Returns whether a publisher's shard numbers its publishes to this queue, and sends them again after a failover or a
   // restart of the owner. Such a queue gets a new epoch when its owner restarts. Once true, it stays so for as long as
@@ -109,7 +111,8 @@ class ReplicatedCatalog {
   const UserDefinition* find_user(std::string_view name) const { return tenants_.user(name); }
   // All lookups of users, vhosts and permissions.
   const Tenants& tenants() const { return tenants_; }
-  // A catalog without members has every feature, because this version is founding its cluster.
+  // Whether the cluster may use the feature. A catalog without members supports every feature, because this version is
+  // founding its cluster.
   bool has_feature(const Feature& feature) const { return feature_level() == 0 || feature_level() >= feature.level; }
   bool has_topic_permission(VhostId vhost, std::string_view user, std::string_view exchange) const;
   const PermissionDefinition* find_permission(VhostId vhost, std::string_view user) const {
@@ -118,8 +121,9 @@ class ReplicatedCatalog {
   const PolicyDefinition* find_policy(VhostId vhost, PolicyKind kind, std::string_view name) const;
   // The runtime parameters of a vhost; without a vhost, the global ones. Empty for an unknown vhost.
   const Parameters& parameters(VhostId vhost) const { return tenants_.parameters(vhost); }
-  // Return the effective policy of an object, or of a queue that is not declared yet; null: none. The first call after
-  // a change of the vhost's policies searches them, which counts against the work budgets of the thread.
+  // These return the effective policy of an object, or of a queue that is not declared yet, or null if there is none.
+  // The first call after a change of the vhost's policies searches them, which counts against the work budgets of the
+  // thread.
   PolicyList::EffectivePolicyPtr policy_of(QueueId queue) const;
   const EffectivePolicy* policy_of(const QueueRecord& queue) const;
   PolicyList::EffectivePolicyPtr policy_of(const Exchange& exchange) const;
@@ -127,13 +131,14 @@ class ReplicatedCatalog {
   PolicyList::Match match_policies(VhostId vhost, const PolicyList::Target& target) const;
   // Whether a pattern was too costly for the queue's name (PolicyList::Match::is_incomplete).
   bool may_lack_policy(QueueId queue) const;
-  // Returns the name of the alternate exchange; null: none. An argument of the exchange overrides the policy.
+  // Returns the name of the alternate exchange, or null if there is none. An argument of the exchange overrides the
+  // policy.
   const std::string* alternate_of(const Exchange& exchange) const;
   // Returns whether the policy wants mirrors for the queue, even if no node is available for one.
   bool has_mirror_policy(QueueId queue) const;
   bool has_mirror_policy(const QueueRecord& queue) const;
   // Returns the in-sync mirror to which the owner must transfer the queue, because the policy names other nodes, the
-  // queue moves or the owner leaves the members. None: the owner keeps it.
+  // queue moves or the owner leaves the members. Returns none if the owner keeps the queue.
   NodeId preferred_owner(QueueId queue) const;
   const Exchange* find_exchange(VhostId vhost, std::string_view name) const { return topology_.exchange(vhost, name); }
   const Exchange* exchange(ExchangeId id) const { return topology_.exchange(id); }
@@ -147,7 +152,7 @@ class ReplicatedCatalog {
   }
   const QueueDefinition* queue(QueueId id) const { return definition_of(topology_.queue(id)); }
 
-  // The ids of their first partitions.
+  // The ids of all partitioned queues, which are the ids of their first partitions.
   const std::set<QueueId>& partitioned_queues() const { return topology_.partitioned_queues(); }
 
   // Return bindings in order of creation, or an empty list for an unknown queue. Exchange has its own lists.
@@ -155,17 +160,17 @@ class ReplicatedCatalog {
   // Returns the binding with these fields, or null.
   const Binding* find_binding(const Bind& bind) const { return topology_.binding(bind); }
 
-  // A partitioned queue counts once.
+  // Object counts. A partitioned queue counts as one queue.
   std::size_t vhost_count() const { return tenants_.vhost_count(); }
   std::size_t queue_count() const { return topology_.queue_count(); }
   std::size_t queue_count(VhostId vhost) const { return topology_.queue_count(vhost); }
   // The count for the vhost's limit: each partition and each delayed exchange costs as much as a queue.
   std::size_t limited_queue_count(VhostId vhost) const { return topology_.record_count(vhost); }
-  // The memory of the vhost's exchanges, queues and bindings in this copy of the catalog, about.
+  // The estimated memory of the vhost's exchanges, queues and bindings in this copy of the catalog.
   std::size_t topology_bytes(VhostId vhost) const { return topology_.footprint_bytes(vhost); }
-  // Queues and partitions that the node owns.
+  // The number of queues and partitions that the node owns.
   std::size_t queues_of(NodeId node) const { return topology_.queue_count(node); }
-  // Queues whose owner is no member any more.
+  // The number of queues whose owner is no longer a member of the cluster.
   std::size_t queues_without_node() const {
     std::size_t count = topology_.record_count();
     for_each_node([&](const NodeDefinition& node) { count -= queues_of(node.id); });
@@ -193,14 +198,14 @@ class ReplicatedCatalog {
     if (const VhostRecord* found = tenants_.vhost(vhost))
       for (const auto& [user, permission] : found->permissions) visit(permission);
   }
-  // By user, then by exchange.
+  // Visits in order of user, then of exchange.
   template <class Visit>
   void for_each_topic_permission(VhostId vhost, Visit&& visit) const {
     if (const VhostRecord* found = tenants_.vhost(vhost))
       for (const auto& [user, by_exchange] : found->topic_permissions)
         for (const auto& [exchange, permission] : by_exchange) visit(permission);
   }
-  // User policies first, each kind by name.
+  // Visits user policies first, and each kind in order of name.
   template <class Visit>
   void for_each_policy(VhostId vhost, Visit&& visit) const {
     if (const VhostRecord* found = tenants_.vhost(vhost)) found->policies.for_each(visit);
@@ -256,7 +261,7 @@ class ReplicatedCatalog {
   }
   NodeDefinition* node_record(NodeId id) const;
 
-  // Requires: the vhost exists.
+  // Returns the vhost's policies. Requires: the vhost exists.
   PolicyList& policies_of(VhostId vhost) const;
   void update_policy(VhostId vhost, PolicyList::Match& match, const PolicyList::Target& target) const;
 
@@ -272,13 +277,13 @@ class ReplicatedCatalog {
   bool alternates_changed_ = false;  // the current command may have changed alternate exchanges
   std::string cluster_name_;
   RebalanceDefinition rebalance_;
-  std::vector<std::unique_ptr<NodeDefinition>> nodes_;  // by identity
+  std::vector<std::unique_ptr<NodeDefinition>> nodes_;  // sorted by id
   Tenants tenants_;
   Topology topology_;
 };
 
-// The definitions of a new cluster: a vhost and a user with permissions in it. Requires: valid regular expressions. The
-// password is given as a hash.
+// Returns the commands that create the definitions of a new cluster: a vhost and a user with permissions in it.
+// Requires: valid regular expressions. The password is given as a hash.
 std::vector<Command> default_definitions(std::string password_hash, const FirstUser& user = {});
 
 // Returns the exchange for events, or null if it has no binding.

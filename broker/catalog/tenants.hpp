@@ -18,9 +18,9 @@
 
 namespace warren::broker {
 
-// By component and name.
+// Runtime parameters, keyed by component and name.
 using Parameters = std::map<std::pair<std::string, std::string>, ParameterDefinition>;
-// Null: unknown. The component of a global parameter is empty.
+// Returns the parameter, or null if it does not exist. The component of a global parameter is empty.
 const ParameterDefinition* find_parameter(const Parameters& parameters, std::string_view component,
                                           std::string_view name);
 
@@ -33,7 +33,7 @@ struct VhostRecord {
   Parameters parameters = {};
 };
 
-// Permissions belong to existing users, and are deleted with them.
+// Stores users, vhosts and permissions. Permissions belong to existing users, and are deleted with them.
 class Tenants {
  public:
   using ApplyResult = Result<CatalogChanges, ClientError>;
@@ -52,7 +52,7 @@ class Tenants {
   std::size_t vhost_count() const { return vhosts_.size(); }
   // Whether VhostMetadata::tracing is set for any vhost.
   bool has_traced_vhost() const { return traced_vhosts_ != 0; }
-  // By name.
+  // Visits in order of name.
   template <class Visit>
   void for_each_vhost(Visit&& visit) const {
     for (const auto& [name, vhost] : vhosts_) visit(*vhost);
@@ -64,13 +64,13 @@ class Tenants {
 
   // ---- changes ----
 
-  // Require: the name is new.
+  // The insert functions require that the name is new.
   VhostRecord& insert(VhostDefinition definition);
   void insert(UserDefinition definition);
   // Requires: the vhost exists, if the parameter has one.
   void insert(ParameterDefinition definition);
   static void clear_permissions(VhostRecord& vhost, std::vector<Change>& changes);
-  // Requires: the vhost has no exchanges and queues any more.
+  // Removes a vhost. Requires: it contains no exchanges or queues.
   void remove(VhostRecord& vhost, std::vector<Change>& changes);
 
   ApplyResult execute(const PutUser& command) { return put_user(command.user); }
@@ -91,7 +91,7 @@ class Tenants {
 
  private:
   ApplyResult put_user(UserDefinition wanted);
-  // An empty name means the global parameters. Null: unknown vhost.
+  // Returns the vhost's parameters, or null if the vhost is unknown. An empty name selects the global parameters.
   Parameters* parameters_of(std::string_view vhost);
 
   std::map<std::string, std::unique_ptr<VhostRecord>, std::less<>> vhosts_;

@@ -17,21 +17,21 @@
 
 namespace warren::broker {
 
-// A binding has both its ends, and is deleted with either of them. Functions that remove something append to `changes`
-// in an order that is the same on every node.
+// Both ends of a binding always exist: it is deleted with either of them. Functions that remove something append to
+// `changes` in an order that is the same on every node.
 class Topology {
  public:
   using Changes = std::vector<Change>;
   using QueueFilter = std::function<bool(const QueueRecord&)>;
 
-  // The source and destination of a binding that exist. The destination is a queue or an exchange.
+  // The source and destination of a binding, as far as they exist. The destination is a queue or an exchange.
   struct Endpoints {
     Exchange* source = nullptr;
     QueueRecord* queue = nullptr;
     Exchange* exchange = nullptr;
 
     bool complete() const { return source != nullptr && (queue != nullptr || exchange != nullptr); }
-    // Requires: complete.
+    // Builds the binding's definition. Requires: both ends exist.
     BindingDefinition define(const Bind& bind) const;
   };
 
@@ -45,22 +45,22 @@ class Topology {
   Endpoints endpoints_of(const BindingDefinition& binding) const;
   Binding* binding(const BindingDefinition& definition) const;
   Binding* binding(const Bind& bind) const;
-  // One of the exclusive queues of a session.
+  // Returns any one of the session's exclusive queues.
   QueueRecord* exclusive_queue(const SessionRef& session) const;
 
   std::size_t exchange_count() const { return exchanges_.size(); }
   std::size_t record_count() const { return queues_.size(); }
-  // These two do not count hidden partitions.
+  // The queue counts exclude hidden partitions.
   std::size_t queue_count() const { return queues_.size() - hidden_count_; }
   std::size_t queue_count(VhostId vhost) const;
-  // With further partitions, and the queues of delayed exchanges.
+  // The vhost's number of queues, including hidden partitions and the queues of delayed exchanges.
   std::size_t record_count(VhostId vhost) const;
   std::size_t queue_count(NodeId owner) const;
   // The footprints of the vhost's exchanges, queues and bindings (footprints.hpp).
   std::size_t footprint_bytes(VhostId vhost) const;
   std::size_t binding_count() const { return bindings_.size(); }
   const std::set<QueueId>& partitioned_queues() const { return partitioned_; }
-  // Each function calls visit(record) for all, in unspecified order.
+  // Each function calls visit(record) for every object, in unspecified order.
   template <class Visit>
   void for_each_queue(Visit&& visit) const {
     queues_.for_each(visit);
@@ -79,45 +79,46 @@ class Topology {
   }
   // Returns the `count` matching queues with the lowest identities, in that order.
   std::vector<QueueRecord*> oldest_queues(std::size_t count, const QueueFilter& matches) const;
-  // The same for the queues of a vhost, hidden ones included, whose identity is at least `from`.
+  // Returns the vhost's `count` oldest queues whose id is at least `from`, including hidden ones.
   std::vector<QueueRecord*> oldest_queues(VhostId vhost, QueueId from, std::size_t count) const;
-  // Returns whether one command may not delete all matching queues with their bindings.
+  // Returns whether the matching queues and their bindings are too many for one command to delete.
   bool exceeds_command(const QueueFilter& matches) const;
 
   // ---- changes ----
 
-  // Insert an object with its identity. Require: it is new, its vhost exists, and the exchange type is known.
+  // These insert an object under its id. Requires: the object is new, its vhost exists, and the exchange type is known.
   void insert(ExchangeDefinition definition);
   void insert(QueueDefinition definition, PolicyList::Match policy = {});
   Binding& insert(const Endpoints& ends, BindingDefinition definition, std::uint64_t number);
 
-  // The queue has become partition 0.
+  // Records that the queue has become partition 0 of a partitioned queue.
   void mark_partitioned(QueueId queue) { partitioned_.insert(queue); }
   void set_arguments(QueueRecord& queue, amqp::Table arguments, const Sparse<QueueControls>& controls);
-  // Returns the former owner.
+  // Changes the queue's owner, and returns the previous owner.
   NodeId set_owner(QueueRecord& queue, NodeId owner);
 
   void remove(Binding& binding, Changes& changes);
   void remove(Exchange& exchange, Changes& changes);
-  // Hidden partitions are removed with partition 0, and a delayed queue with its exchange. The functions with a filter
-  // never select one by itself.
+  // Removes a queue. Hidden partitions are removed with partition 0, and a delayed queue with its exchange; the
+  // functions that take a filter never select them on their own.
   void remove(QueueRecord& queue, Changes& changes);
-  // Removes at most `budget` bindings and queues, and reduces it. Returns whether the queue is deleted.
+  // Removes at most `budget` bindings and queues, and subtracts them from `budget`. Returns whether the queue is
+  // deleted.
   bool remove_within_budget(std::size_t& budget, QueueRecord& queue, Changes& changes);
-  // Removes as many bindings as one command may.
+  // Removes as many bindings as one command may delete.
   void remove_some_bindings(Exchange& exchange, Changes& changes);
   void remove_queues(const QueueFilter& matches, Changes& changes);
-  // Removes as many of them as one command may. Returns how many more objects it may delete.
+  // Removes as many matching queues as one command may delete. Returns how many more objects the command may delete.
   std::size_t remove_some_queues(const QueueFilter& matches, Changes& changes);
   // Removes as many objects as one command may, except the predeclared exchanges. Returns false without any change if
   // one command may remove the whole vhost.
   bool remove_part_of_vhost(VhostId vhost, Changes& changes);
   void remove_transient_exchanges(Changes& changes);
   void remove_vhost(VhostId vhost, Changes& changes);
-  // Deletes the auto-delete exchanges that have lost their last binding since the last call, and those that lose theirs
-  // by that.
+  // Deletes the auto-delete exchanges that have lost their last binding since the last call, and those that lose their
+  // last binding as a result.
   void delete_unused(Changes& changes);
-  // Keeps them instead.
+  // Forgets the exchanges that delete_unused() would delete, so that they stay.
   void keep_unused() { unused_.clear(); }
 
  private:
@@ -127,7 +128,7 @@ class Topology {
     HashIndex<Exchange*> exchanges;
     HashIndex<QueueRecord*> queues;
     HashIndex<QueueRecord*> hidden;   // partitions and delayed queues, by identity
-    std::size_t footprint_bytes = 0;  // of these and of their bindings
+    std::size_t footprint_bytes = 0;  // memory of these objects and their bindings
   };
   struct ExclusiveOwner {
     SessionRef session;

@@ -6,8 +6,9 @@
 
 namespace warren::broker {
 
-// Lives for one command. Checks it, assigns identities, and appends what it has changed to `changes`. An error changes
-// nothing. Declaring what exists and deleting what is missing succeed without a change.
+// Applies one command, and lives for that command only. It checks the command, assigns ids, and appends the results to
+// `changes`. A command that fails changes nothing. Declaring an existing object or deleting a missing one succeeds
+// without a change.
 class ReplicatedCatalog::TopologyCommands {
  public:
   TopologyCommands(ReplicatedCatalog& catalog, Changes& changes)

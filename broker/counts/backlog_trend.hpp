@@ -1,4 +1,4 @@
-// How fast the ready messages of a queue become more or fewer.
+// Measures how fast a queue's backlog of ready messages grows or shrinks.
 #pragma once
 
 #include <cstdint>
@@ -8,24 +8,24 @@
 
 namespace warren::broker {
 
-// Compares the present with one earlier sample. Unlike the history of the counters (history.hpp), it works if no
-// history is kept, and does not mistake the messages that a queue has recovered or taken over for growth. Nothing is
+// Compares the current backlog with one earlier sample. Unlike the history of the counters (history.hpp), it works if
+// no history is kept, and does not mistake the messages that a queue has recovered or taken over for growth. Nothing is
 // sampled while the queue is idle.
 class BacklogTrend {
  public:
-  // The earlier sample is between one and two of these old, unless the trend is younger.
+  // The earlier sample is between one and two intervals old, unless this object is younger than that.
   static constexpr Instant kInterval_ms = 15'000;
 
   struct Change {
-    std::int64_t messages = 0;  // negative: they have become fewer
+    std::int64_t messages = 0;  // negative if the backlog has shrunk
     Instant within_ms = 0;
   };
 
-  // `ready`: the messages with which the queue begins on this shard.
+  // `ready`: the number of ready messages when the queue starts on this shard.
   explicit BacklogTrend(Instant now = 0, std::uint64_t ready = 0)
       : older_{now, ready}, newer_(older_), ready_(ready), delivered_at_(now) {}
 
-  // Must follow each change. `delivered`: the number of all deliveries so far.
+  // Must be called after each change of the queue. `delivered`: the total number of deliveries so far.
   void update(Instant now, std::uint64_t ready, std::uint64_t delivered) {
     if (now - newer_.time >= kInterval_ms) [[unlikely]] {
       older_ = earlier_sample(now);
@@ -48,7 +48,8 @@ class BacklogTrend {
     std::uint64_t ready = 0;
   };
 
-  // There was no update later than an interval after newer_, so the present value has held since then.
+  // Returns the sample to compare with. No update came more than an interval after newer_, so the current value has
+  // held since then.
   Sample earlier_sample(Instant now) const {
     if (now - newer_.time < kInterval_ms) return older_;
     return now - newer_.time < 2 * kInterval_ms ? newer_ : Sample{now - kInterval_ms, ready_};

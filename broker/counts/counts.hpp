@@ -7,7 +7,7 @@
 
 namespace warren::broker {
 
-// Messages of a channel, a queue, an exchange or a vhost, with the names of RabbitMQ's `message_stats`.
+// Message counters of a channel, queue, exchange or vhost, named as in RabbitMQ's `message_stats`.
 struct MessageCounts {
   std::uint64_t publish = 0;             // received from publishers; of a queue: accepted
   std::uint64_t publish_confirming = 0;  // part of `publish`: on channels that want confirms
@@ -16,7 +16,7 @@ struct MessageCounts {
   std::uint64_t return_unroutable = 0;
   std::uint64_t drop_unroutable = 0;
   std::uint64_t deliver = 0;         // to consumers that ack
-  std::uint64_t deliver_no_ack = 0;  // to other consumers
+  std::uint64_t deliver_no_ack = 0;  // to no-ack consumers
   std::uint64_t get = 0;             // by basic.get, with acks
   std::uint64_t get_no_ack = 0;
   std::uint64_t get_empty = 0;
@@ -24,7 +24,7 @@ struct MessageCounts {
   std::uint64_t ack = 0;
   std::uint64_t disk_reads = 0;
   std::uint64_t disk_writes = 0;
-  std::uint64_t requeued_again = 0;  // of a queue: redelivered messages that clients requeued
+  std::uint64_t requeued_again = 0;  // queues only: redelivered messages that clients requeued
 
   std::uint64_t deliver_get() const { return deliver + deliver_no_ack + get + get_no_ack; }
 
@@ -34,7 +34,7 @@ struct MessageCounts {
 
 using MessageCounter = std::uint64_t MessageCounts::*;
 
-// Messages in queues.
+// The number of messages in one or more queues.
 struct QueueDepth {
   std::uint64_t ready = 0;
   std::uint64_t unacked = 0;
@@ -55,11 +55,11 @@ struct SocketCounts {
   bool operator==(const SocketCounts&) const = default;
 };
 
-// Connections, channels and queues that came and went, and logins.
+// Counts logins, and the connections, channels and queues that were created and closed.
 struct ChurnCounts {
   std::uint64_t connection_created = 0;
   std::uint64_t connection_closed = 0;
-  std::uint64_t closed_for_limit = 0;  // connections
+  std::uint64_t closed_for_limit = 0;  // connections closed because of a limit
   std::uint64_t channel_created = 0;
   std::uint64_t channel_closed = 0;
   std::uint64_t queue_declared = 0;  // successful declarations, of existing queues too
@@ -74,7 +74,7 @@ struct MessageSizes {
   static constexpr std::array<std::uint64_t, 8> kLimits_bytes{100,       1'000,      10'000,     100'000,
                                                               1'000'000, 10'000'000, 50'000'000, 100'000'000};
 
-  std::array<std::uint64_t, kLimits_bytes.size() + 1> counts{};  // up to each limit; the last one: larger ones
+  std::array<std::uint64_t, kLimits_bytes.size() + 1> counts{};  // one per limit, plus one for larger sizes
   std::uint64_t total_bytes = 0;
 
   void add(std::uint64_t bytes) {
@@ -95,7 +95,7 @@ struct QueueHostCounts {
   std::uint64_t dead_confirmed = 0;
   std::uint64_t disk_reads = 0;
   std::uint64_t disk_writes = 0;
-  std::uint64_t deleted = 0;       // queues
+  std::uint64_t deleted = 0;       // deleted queues
   std::uint64_t duplicates = 0;    // publishes that deduplication has dropped
   std::uint64_t evicted_keys = 0;  // deduplication keys that were forgotten early, for lack of memory
 };

@@ -1,5 +1,5 @@
-// Counters and levels with their values at past times. An object that is idle costs nothing: its values are recorded
-// when they first change in an interval, so nothing has to be sampled.
+// Counters and gauges with a history of past values. Values are recorded when they first change in an interval, so
+// nothing has to be sampled and an idle object costs nothing.
 #pragma once
 
 #include <algorithm>
@@ -19,21 +19,22 @@ inline constexpr WallSeconds kStatsInterval_s = 5;
 
 constexpr StatsInterval interval_at(WallSeconds time) { return static_cast<StatsInterval>(time / kStatsInterval_s); }
 
-// Each level has one sample for `step` intervals. They last for ten minutes, an hour, eight hours and a day.
+// One resolution of the history, with one sample per `step` intervals. The four levels cover ten minutes, an hour,
+// eight hours and a day.
 struct HistoryLevel {
   StatsInterval step = 1;
   std::size_t samples_max = 0;
 };
 inline constexpr std::array<HistoryLevel, 4> kHistoryLevels{{{1, 121}, {12, 61}, {120, 49}, {360, 49}}};
 
-// The history that an object keeps.
+// How much history an object keeps.
 struct Retention {
   std::size_t levels = kHistoryLevels.size();
-  std::size_t samples_max = kHistoryLevels.front().samples_max;  // of each level
+  std::size_t samples_max = kHistoryLevels.front().samples_max;  // per history level
 };
 
-// For one of `objects` queues, channels or connections. Many objects keep fewer samples, so that memory stays limited.
-// Two samples are enough for a rate.
+// Returns the retention for each of `objects` queues, channels or connections. The more objects there are, the fewer
+// samples each keeps, so that memory stays bounded. Two samples are enough for a rate.
 constexpr Retention object_retention(std::size_t objects) {
   constexpr std::size_t kSamplesOfAll = 50'000;
   constexpr std::size_t kSamplesForLevels = 12;
@@ -49,7 +50,7 @@ struct SampleTimes {
   std::uint64_t newest_s = 0;  // since 1970
   std::uint32_t step_s = 0;
   std::uint32_t count = 0;          // 0: no samples are wanted
-  StatsInterval history_start = 0;  // set by the shard: earlier values count as those at this time
+  StatsInterval history_start = 0;  // set by the shard; earlier samples repeat the value at this time
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -59,11 +60,12 @@ struct SampleTimes {
   }
 };
 
-// `Values`: a struct whose defaults are 0. Requires: enter() is called before the values change.
+// A set of counters with their history. `Values` is a struct whose members default to 0. Requires: enter() is called
+// before the values change.
 template <class Values>
 class Tracked {
  public:
-  // The object exists since this interval.
+  // `first`: the interval in which the object was created.
   explicit Tracked(StatsInterval first = 0) : first_(first), last_(first) {}
 
   Values now = {};
@@ -74,10 +76,11 @@ class Tracked {
       record(interval, retention);
   }
 
-  // Frees the samples. Past values then count as the present ones.
+  // Frees the samples. Past values then count as the current ones.
   void drop_history() { history_.reset(); }
 
-  // The values at the start of an interval. If they were dropped, those at the earliest known time after it.
+  // Returns the values at the start of an interval. If that sample was dropped, returns the earliest known values after
+  // it.
   Values at(StatsInterval interval, std::size_t level = 0) const {
     if (interval <= first_) return {};
     if (history_ == nullptr) return now;
@@ -90,7 +93,7 @@ class Tracked {
  private:
   struct Sample {
     StatsInterval slot = 0;  // the interval divided by the level's step
-    Values values;           // at its start
+    Values values;           // at the start of the slot
   };
   using History = std::array<std::vector<Sample>, kHistoryLevels.size()>;
 
@@ -115,7 +118,7 @@ class Tracked {
   }
 
   StatsInterval first_;
-  StatsInterval last_;  // in which the values may change
+  StatsInterval last_;  // the interval in which the values may currently change
   std::unique_ptr<History> history_;
 };
 
@@ -134,7 +137,7 @@ void for_each_sample(const SampleTimes& times, const Visit& visit) {
   }
 }
 
-// The present values, followed by the wanted samples. Null: all are 0.
+// Returns the current values, followed by the requested samples. If `tracked` is null, all values are 0.
 template <class Values>
 std::vector<Values> values_at(const Tracked<Values>* tracked, const SampleTimes& times) {
   std::vector<Values> values{tracked == nullptr ? Values() : tracked->now};
@@ -145,7 +148,7 @@ std::vector<Values> values_at(const Tracked<Values>* tracked, const SampleTimes&
   return values;
 }
 
-// Adds values one by one. Requires: both have the same number.
+// Adds `more` to `sum`, element by element. Requires: both have the same size.
 template <class Values>
 void add_values(std::vector<Values>& sum, const std::vector<Values>& more) {
   for (std::size_t i = 0; i < sum.size(); ++i) sum[i] += more[i];

@@ -12,7 +12,7 @@
 namespace warren::broker {
 
 enum class RemovalReason : std::uint8_t {
-  // A user has asked for these. The first four are those of a queue without a dead-letter exchange.
+  // Removals that a user has requested or configured. The first four apply to a queue without a dead-letter exchange.
   expired,
   length_limit,
   delivery_limit,
@@ -24,15 +24,15 @@ enum class RemovalReason : std::uint8_t {
   queue_auto_deleted,  // also an exclusive queue
   queue_gone,          // the message was on its way to a queue that was deleted
 
-  // No user has asked for these.
+  // Removals that no user has requested.
   dead_letter_unroutable,
   dead_letter_cycle,
-  dead_letter_unconfirmed,  // it was published only once, and its queue has rejected it or has not answered
+  dead_letter_unconfirmed,  // sent at most once, and the target queue rejected it or did not answer
   delayed_unroutable,
   damaged,
   unsynced_promotion,   // a mirror that lacks the message has become the owner
-  divergent_discarded,  // the generation that won does not have its queue
-  queue_unavailable,    // it was published without confirms, and the wait for its queue was given up
+  divergent_discarded,  // its queue does not exist in the winning generation
+  queue_unavailable,    // published without confirms, and the wait for its queue timed out
 };
 inline constexpr std::size_t kRemovalReasons = static_cast<std::size_t>(RemovalReason::queue_unavailable) + 1;
 
@@ -64,7 +64,7 @@ constexpr std::string_view name_of(RemovalReason reason) {
   return kNames[static_cast<std::size_t>(reason)];
 }
 
-// Numbers of messages. They only grow.
+// The number of removed messages for each reason. The counts only grow.
 class RemovalCounts {
  public:
   std::uint64_t operator[](RemovalReason reason) const { return counts_[static_cast<std::size_t>(reason)]; }

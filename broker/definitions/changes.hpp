@@ -30,22 +30,22 @@ struct BindingDeleted {
   BindingDefinition binding;
   std::uint64_t number = 0;
 };
-// Follows the vhost's predeclared exchanges.
+// Reported after the creation of the vhost's predeclared exchanges.
 struct VhostCreated {
   VhostId vhost;
 };
-// Follows the deletion of everything in the vhost.
+// Reported after the deletion of everything in the vhost.
 struct VhostDeleted {
   VhostDefinition vhost;
 };
-// Created or changed.
+// A user was created or changed.
 struct UserChanged {
   std::string name;
   bool created = false;
   bool password_changed = false;
   bool tags_changed = false;
 };
-// Follows the deletion of the user's permissions.
+// Reported after the deletion of the user's permissions.
 struct UserDeleted {
   std::string name;
 };
@@ -53,7 +53,7 @@ struct PermissionSet {
   VhostId vhost;
   std::string user;
 };
-// Also when the user or the vhost is deleted.
+// Also reported when the user or the vhost is deleted.
 struct PermissionCleared {
   VhostId vhost;
   std::string user;
@@ -64,7 +64,7 @@ struct TopicPermissionSet {
   std::string user;
   std::string exchange;
 };
-// Also when the user or the vhost is deleted.
+// Also reported when the user or the vhost is deleted.
 struct TopicPermissionCleared {
   VhostId vhost;
   std::string user;
@@ -83,9 +83,9 @@ struct ParameterSet {
   VhostId vhost;  // none: a global parameter
   std::string component;
   std::string name;
-  bool is_progress = false;  // nothing else has changed
+  bool is_progress = false;  // only the parameter's progress has changed
 };
-// Also when the vhost is deleted.
+// Also reported when the vhost is deleted.
 struct ParameterCleared {
   VhostId vhost;
   std::string component;
@@ -95,12 +95,12 @@ struct ParameterCleared {
 struct NodeAdded {
   NodeId node;
 };
-// Precedes the changes that it causes.
+// Reported before the changes that the node's start causes.
 struct NodeWentUp {
   NodeId node;
   bool restarted = false;  // the node ran another process before
 };
-// Precedes the changes that it causes.
+// Reported before the changes that the node's absence causes.
 struct NodeWentDown {
   NodeId node;
 };
@@ -108,11 +108,11 @@ struct NodeWentDown {
 struct NodeEnded {
   NodeId node;
 };
-// Follows the changes that it causes.
+// Reported after the changes that the node's removal causes.
 struct NodeRemoved {
   NodeDefinition node;
 };
-// The node has lost a part of its mirrored queues (NodeDefinition::leaving).
+// The node was removed from some of its mirrored queues (NodeDefinition::leaving).
 struct NodeLeaving {
   NodeId node;
 };
@@ -137,7 +137,7 @@ struct PolicySet {
   PolicyKind kind = PolicyKind::user;
   std::string name;
 };
-// As PolicySet. Also when the vhost is deleted.
+// Effective policies in the vhost may have changed. Also reported when the vhost is deleted.
 struct PolicyCleared {
   VhostId vhost;
   PolicyKind kind = PolicyKind::user;
@@ -150,18 +150,18 @@ struct OwnerChanged {
   NodeId from;
   NodeId to;
   bool is_unsynced = false;  // `to` was a mirror outside the in-sync set, and may lack confirmed messages
-  // The last complete copy has left the cluster with `from`. The queue continues, but without its messages.
+  // The last complete replica has left the cluster with `from`. The queue continues, but without its messages.
   bool has_lost_all_replicas = false;
 };
 // The mirrors, the in-sync set, `syncing`, `group`, `move` or the type changed. May accompany OwnerChanged.
 struct MirrorsChanged {
   QueueId queue;
-  // The former values.
+  // The values before the change.
   std::vector<NodeId> mirrors = {};
   std::vector<NodeId> in_sync = {};
   bool syncing = false;
 
-  bool has_new_type = false;  // by ConvertQueue
+  bool has_new_type = false;  // ConvertQueue has changed the type
 };
 
 // VhostDefinition::reassign_from changed.

@@ -16,8 +16,8 @@
 
 namespace warren::broker {
 
-// A command that follows from what the owner of a queue has seen. It may be applied long after it was proposed, when
-// another owner has seen other things. So it names the owner's epoch, and Catalog::apply() executes it in no other one.
+// A command that the owner of a queue proposes based on its own observations. It may be applied much later, under
+// another owner. So it names the owner's epoch, and Catalog::apply() executes it only in that epoch.
 template <class Kind>
 concept OwnerCommand = requires(const Kind& command) {
   { command.decided_in() } -> std::same_as<QueueRef>;
@@ -27,7 +27,7 @@ struct AddVhost {
   std::string name;
 };
 
-// A large vhost first loses its permissions, and then its objects in parts (Catalog::rest_of).
+// Deletes a vhost. A large vhost first loses its permissions, and then its objects in parts (Catalog::rest_of).
 struct DeleteVhost {
   std::string name;
 };
@@ -37,7 +37,7 @@ struct PutUser {
   UserDefinition user;
 };
 
-// Requires an existing user.
+// Changes the password of an existing user.
 struct SetPassword {
   std::string user;
   std::string password_hash;  // empty: no password matches
@@ -96,7 +96,7 @@ struct SetUserLimits {
   UserLimits limits;
 };
 
-// Ends a login to the management UI, whose cookie is valid until `end_s`.
+// Logs out of the management UI, by revoking the cookie that is valid until `end_s`.
 struct EndLogin {
   std::string user;
   std::uint64_t end_s = 0;
@@ -108,11 +108,11 @@ struct SetParameter {
   std::string component;  // empty for a global parameter
   std::string name;
   std::string value;     // JSON
-  std::uint64_t id = 0;  // see ParameterDefinition. With the present id, the progress is kept
+  std::uint64_t id = 0;  // see ParameterDefinition. Passing the current id keeps the progress
   std::string author = {};
 };
 
-// Has no effect unless the parameter exists with this id.
+// Records the progress of a shovel or migration. Has no effect unless the parameter exists with this id.
 struct SetProgress {
   std::string vhost;
   std::string component;
@@ -144,12 +144,12 @@ struct DeclareQueue {
   QueueDefinition queue;
 };
 
-// Deletes a queue without its owner: for an operator, for a queue whose owner is away, and for a partitioned queue,
-// which has several. It names the identity, so that a later queue of the same name is safe.
+// Deletes a queue without asking its owner. It is used for operators, for a queue whose owner is away, and for a
+// partitioned queue, which has several owners. It names the queue's id, so that a later queue of the same name is safe.
 struct DeleteQueue {
   QueueId queue;
   // For if-unused and if-empty of a partitioned queue: its agreement_fingerprint() from before the partitions were
-  // asked. The command fails if the queue has another one by now. Zero: the deletion has no condition.
+  // asked. The command fails if the queue has a different fingerprint by now. Zero: the deletion has no condition.
   std::uint64_t agreed_under = 0;
 };
 
@@ -158,7 +158,7 @@ struct DeleteQueue {
 // has become partitioned, because the owner has seen only one partition.
 struct DeleteOwnedQueue {
   QueueRef queue;
-  std::uint64_t incarnation = 0;  // of the owner's process
+  std::uint64_t incarnation = 0;  // identifies the owner's process
   DeletionCause cause = DeletionCause::request;
   bool has_condition = false;  // the request had if-empty or if-unused
 
@@ -192,19 +192,19 @@ struct AddNode {
   std::uint16_t cluster_port = 0;
   // Incarnation of the last process of a member that has lost its data: the new member replaces that one. Zero: none.
   std::uint64_t replaces = 0;
-  FeatureLevel feature_level = kFirstFeatureLevel;  // of its version; the command fails below the committed level
+  FeatureLevel feature_level = kFirstFeatureLevel;  // the node's own level; fails if below the committed one
 };
 
-// A process of the node serves clients. If its incarnation is new, the transient state of the former process is
-// removed.
+// Marks a node as running and serving clients. If its incarnation is new, the transient state of the previous process
+// is removed.
 struct NodeUp {
   NodeId node;
   std::uint64_t incarnation = 0;
   std::string host;
   std::uint16_t cluster_port = 0;
-  // Highest epoch of the messages that the node has from another generation. None: it has no unreported ones.
+  // The highest epoch of the messages that the node holds from another generation, or none if all were reported.
   Epoch last_epoch = {};
-  FeatureLevel feature_level = kFirstFeatureLevel;  // of its version; the command fails below the committed level
+  FeatureLevel feature_level = kFirstFeatureLevel;  // the node's own level; fails if below the committed one
   std::string zone = {};
 };
 
@@ -227,7 +227,7 @@ struct RemoveNode {
   bool if_decommissioned = false;
 };
 
-// A draining node gets no clients and no new queues. Ends with the process.
+// Starts or stops draining a node. A draining node gets no clients and no new queues. Draining ends with the process.
 struct SetDraining {
   NodeId node;
   bool draining = false;
@@ -242,8 +242,9 @@ struct SetDecommissioning {
   bool on = false;
 };
 
-// A node with a failed disk leaves the in-sync sets, and loses its replicated queues to healthy nodes. With other
-// faults it transfers them itself. No effect if the node is down or runs another process.
+// Records a node's health. A node with a failed disk leaves the in-sync sets, and loses its replicated queues to
+// healthy nodes. With other problems, the node transfers them itself. No effect if the node is down or runs another
+// process.
 struct SetNodeHealth {
   NodeId node;
   std::uint64_t incarnation = 0;
@@ -266,8 +267,9 @@ struct ClearPolicy {
   std::string name;
 };
 
-// Proposed by the queue's owner of that epoch. In sync: the mirror has every confirmed message, and confirms wait for
-// it from now on. Not in sync: confirms stop waiting for it. For a member see QueueDefinition::in_sync.
+// Adds a mirror to the in-sync set or removes it. The queue's owner in that epoch proposes it. An in-sync mirror holds
+// every confirmed message, and confirms wait for it; they stop waiting once it is removed. For members, see
+// QueueDefinition::in_sync.
 struct SetInSync {
   QueueId queue;
   Epoch epoch;
@@ -280,11 +282,11 @@ struct SetInSync {
 };
 
 // Completes one of the changes in QueueDefinition::group. The owner proposes it when a majority of the resulting
-// members has every confirmed message.
+// members holds every confirmed message.
 struct ChangeMembers {
   enum class Kind : std::uint8_t {
     add,           // the joining node becomes a member, and takes a vacant seat if there is one
-    remove,        // the leaving node loses its copy
+    remove,        // the leaving node loses its replica
     remove_seats,  // the vacant seats stop counting
   };
 
@@ -296,8 +298,8 @@ struct ChangeMembers {
   QueueRef decided_in() const { return queue; }
 };
 
-// Replaces QueueDefinition::retained. The winner of an election adds the copies that it could not ask, before it
-// serves. A serving owner takes out those that it does not need any more. Requires: the feature kRetainedReplicas.
+// Replaces QueueDefinition::retained. The winner of an election adds the replicas that it could not ask, before it
+// serves. A serving owner removes those that it no longer needs. Requires: the feature kRetainedReplicas.
 struct SetRetained {
   QueueRef queue;
   std::uint64_t mirrors_version = 0;  // as in SetInSync
@@ -331,13 +333,13 @@ struct SyncMirrors {
 };
 
 // Gives a part of the vhost's queues the mirrors and partitions that the policies want. No effect unless `from` is the
-// vhost's reassign_from. The proposer chooses the end, so that the result does not depend on the work that each node
-// counts.
+// vhost's reassign_from. The proposer chooses where the part ends, so that the result does not depend on the work that
+// each node counts.
 struct ReassignMirrors {
   VhostId vhost;
   QueueId from;
   QueueId through;
-  bool is_vhost_full = false;  // by the proposer's vhost_definitions_max: no partition is added
+  bool is_vhost_full = false;  // as the proposer's vhost_definitions_max says; no partition is added
 };
 
 // Changes the number of partitions of a queue, or partitions an ordinary one.
@@ -361,13 +363,13 @@ struct EndHandOver {
   QueueRef source;
   std::uint64_t incarnation = 0;
   HandOverId hand_over = 0;
-  std::vector<Slot> busy = {};  // still have unacked messages, and stay in the hand-over
+  std::vector<Slot> busy = {};  // slots that still have unacked messages, and stay in the hand-over
 
   QueueRef decided_in() const { return source; }
 };
 
-// Proposed by a partition that has agreed to the deletion of its queue, and has got a publish or a consumer since. It
-// ends the agreements of all partitions, so a DeleteQueue that relies on them fails if the log has it later.
+// Proposed by a partition that has agreed to the deletion of its queue, and has received a publish or a consumer since.
+// It ends the agreements of all partitions, so a DeleteQueue that relies on them fails if it comes later in the log.
 struct VetoDeletion {
   QueueRef partition;
 
@@ -379,19 +381,19 @@ struct VetoDeletion {
 struct MoveQueue {
   QueueId queue;
   QueueMove move;
-  // QueueDefinition::mirrors_version for which the planner has chosen the move; it fails with another one.
+  // The QueueDefinition::mirrors_version on which the planner based the move. The command fails if it has changed.
   std::optional<std::uint64_t> planned_for = {};
 };
 
-// Fails while a rebalance with another scope runs, and has no effect if it has this one.
+// Starts a rebalance. Fails while one with another scope is running, and has no effect if one with this scope is.
 struct StartRebalance {
   RebalanceScope scope;
   std::vector<QueueId> large_queues = {};  // see RebalanceDefinition
 };
 
 struct EndRebalance {
-  // The planner has finished the rebalance that began at this revision. None: an operator cancels the present one, and
-  // all moves in progress.
+  // The planner has finished the rebalance that began at this revision. If none, an operator cancels the current
+  // rebalance and all moves in progress.
   Revision finished = {};
 };
 
@@ -416,7 +418,8 @@ struct UpdateQueue {
   amqp::Table changes;  // the new values; a Void value removes the argument
 };
 
-// Pauses or resumes the deliveries of a queue and of all its partitions. A paused queue keeps the time of its pause.
+// Pauses or resumes the deliveries of a queue and of all its partitions. Pausing a paused queue keeps the original
+// time.
 struct SetPaused {
   QueueId queue;
   std::uint64_t since_s = 0;  // seconds since 1970; zero: resumes the queue

@@ -8,7 +8,7 @@ namespace warren::broker {
 inline constexpr std::string_view kDeduplicationSwitch = "x-message-deduplication";
 inline constexpr std::string_view kCacheTtl = "x-cache-ttl";
 inline constexpr std::string_view kCacheSize = "x-cache-size";
-// Also the default name of the header that contains the key.
+// This argument's name is also the default name of the header that contains the key.
 inline constexpr std::string_view kDeduplicationHeader = "x-deduplication-header";
 inline constexpr std::string_view kDeduplicationProperty = "x-deduplication-property";
 

@@ -23,18 +23,18 @@ namespace warren::broker {
 inline constexpr std::string_view kEventVhost = "/";
 inline constexpr std::string_view kEventExchange = "amq.rabbitmq.event";
 
-// How a node stores definitions. A witness has neither queues nor clients. The values are on disk.
+// How a node stores definitions. A witness has neither queues nor clients. The values are stored on disk.
 enum class NodeKind : std::uint8_t { none, disc, ram, witness };
 
-// The reason why a node leaves its mirrored queues. The values are on disk.
+// The reason why a node leaves its mirrored queues. The values are stored on disk.
 enum class NodeExit : std::uint8_t { none, failure, shutdown, removal };
 
 // Whether a running node should own replicated queues and lead the controller (decision 73). Later values are worse.
-// The values are on disk.
+// The values are stored on disk.
 enum class NodeHealth : std::uint8_t {
   healthy,
-  partly_reachable,  // it cannot reach another running node, and a third one reaches both
-  slow_disk,         // its syncs take much longer than those of the other nodes
+  partly_reachable,  // the node cannot reach another running node, and a third one reaches both
+  slow_disk,         // its fsyncs take much longer than those of the other nodes
   failed_disk,       // its writes fail or hang
 };
 
@@ -44,20 +44,22 @@ struct NodeDefinition {
   NodeKind kind = NodeKind::disc;
   std::string host;  // address of its cluster port
   std::uint16_t cluster_port = 0;
-  std::uint64_t incarnation = 0;  // of the last known process; zero: not started yet
+  std::uint64_t incarnation = 0;  // identifies the last known process; zero: not started yet
   bool running = false;           // according to the controller, not to this node
   bool draining = false;
   std::uint64_t down_count = 0;  // how often the node was marked down
   // The node is down, but its process may still run: its transient and exclusive queues are kept.
   bool may_return = false;
   FeatureLevel feature_level = kFirstFeatureLevel;  // as last announced; never below the committed level
-  // Not none: the node is losing its mirrored queues in parts. It counts as running until the last part marks it down,
-  // so clients of the remaining queues wait as they do before a failure is detected.
+  // Set while the node is being removed from its mirrored queues in parts. It counts as running until the last part
+  // marks it down, so clients of the remaining queues wait as they do before a failure is detected.
   NodeExit leaving = NodeExit::none;
-  NodeHealth health = NodeHealth::healthy;  // of the process with `incarnation`
-  // Nodes of one zone may fail together, so the copies of a queue go to different ones. Empty: a zone of its own.
+  NodeHealth health = NodeHealth::healthy;  // applies to the process with `incarnation`
+  // Nodes of one zone may fail together, so the replicas of a queue go to different zones. A node with an empty zone is
+  // a zone of its own.
   std::string zone = {};
-  // The node gives all its copies away, and is then removed. Unlike `draining`, this outlasts its process.
+  // The node is moving all its replicas to other nodes, and will then be removed. Unlike `draining`, this survives a
+  // restart.
   bool decommissioning = false;
 };
 
@@ -68,7 +70,7 @@ inline bool takes_new_queues(const NodeDefinition& node) {
   return node.running && !is_going_away(node) && node.kind != NodeKind::witness;
 }
 
-// None: no limit.
+// The limits of a vhost. An unset value means no limit.
 struct VhostLimits {
   std::optional<std::uint32_t> connections = {};
   std::optional<std::uint32_t> queues = {};
@@ -78,9 +80,9 @@ struct VhostLimits {
 struct VhostMetadata {
   std::string description = {};  // for operators and their tools, like the tags
   std::vector<std::string> tags = {};
-  std::string default_queue_type = {};  // of queues declared without x-queue-type; see default_type_of()
+  std::string default_queue_type = {};  // for queues declared without x-queue-type; see default_type_of()
   bool tracing = false;                 // messages are copied to the exchange amq.rabbitmq.trace
-  bool is_protected = false;            // from deletion
+  bool is_protected = false;            // the vhost cannot be deleted
   friend bool operator==(const VhostMetadata&, const VhostMetadata&) = default;
 };
 
@@ -89,7 +91,8 @@ struct VhostDefinition {
   std::string name;
   VhostLimits limits = {};
   VhostMetadata metadata = {};
-  // The mirrors of the queues from this id on may not be those that the policies want (ReassignMirrors). None: all are.
+  // The queues from this id on may not yet have the mirrors that their policies want (ReassignMirrors). None if no
+  // reassignment is pending.
   QueueId reassign_from = {};
   // Only for nodes of the previous release (broker/catalog/previous_release.hpp); ascending.
   std::vector<QueueId> conditionally_deleted = {};
@@ -97,10 +100,10 @@ struct VhostDefinition {
   static constexpr std::size_t kConditionallyDeletedMax = 256;
 };
 
-// None: no limit.
+// The limits of a user. An unset value means no limit.
 struct UserLimits {
   std::optional<std::uint32_t> connections = {};
-  std::optional<std::uint32_t> channels = {};  // of all connections together
+  std::optional<std::uint32_t> channels = {};  // total over all the user's connections
   friend bool operator==(const UserLimits&, const UserLimits&) = default;
 };
 
@@ -109,8 +112,8 @@ struct UserDefinition {
   std::string password_hash;  // see base/password; empty matches no password
   std::vector<std::string> tags;
   UserLimits limits = {};
-  // The logins to the management UI that the user has ended early, by the times at which they would expire; ascending.
-  // If the list is full, all logins that expire before its first one have ended too.
+  // The management UI sessions that the user has logged out of, identified by their expiry times in ascending order. If
+  // the list is full, all sessions that expire before its first entry count as logged out too.
   std::vector<std::uint64_t> ended_logins = {};
 
   static constexpr std::size_t kEndedLoginsMax = 32;
@@ -139,10 +142,10 @@ struct ParameterDefinition {
   std::string component;  // "shovel"; empty for a global parameter
   std::string name;
   std::string value;  // JSON
-  // The rest is for the parameters that the module `shovel` runs.
+  // The remaining fields apply only to parameters that the `shovel` module runs.
   std::uint64_t id =
       0;  // distinguishes it from former parameters of this name; zero: it was not checked, and never runs
-  std::string author = {};                  // whose permissions it has; empty: an operator's
+  std::string author = {};                  // the user whose permissions apply; empty: an operator
   std::vector<ProgressMark> progress = {};  // ordered by name
 };
 
@@ -188,9 +191,9 @@ struct ExchangeDefinition {
   amqp::Table arguments;
 };
 
-// The former epochs of a mirrored queue, for the end of a partition (decision 24).
+// The former epochs of a mirrored queue, for recovery from a netsplit (decision 24).
 struct EpochHistory {
-  // The last epoch whose messages another side of a partition may have delivered too; zero: none.
+  // The last epoch whose messages the other side of a netsplit may have delivered too, or zero.
   Epoch last_split_epoch = {};
   // The last revision at which a command changed the owner, the epoch or the in-sync set; zero: none. A generation that
   // has missed this change may continue from a replica that lacks messages (shard/divergent/divergent_queue).
@@ -199,25 +202,26 @@ struct EpochHistory {
   friend bool operator==(const EpochHistory&, const EpochHistory&) = default;
 };
 
-// A partitioned queue consists of ordinary queues with the same name, its partitions (decision 61). Partition 0 has the
-// bindings, and is the only one that a lookup by name finds.
+// A partitioned queue consists of ordinary queues with the same name, its partitions (decision 61). Partition 0 owns
+// the bindings, and is the only one that a lookup by name finds.
 struct Partitioning {
   QueueId first = {};  // partition 0; none: the queue is not partitioned
   PartitionNumber number = 0;
 
-  // The rest is set only in partition 0.
-  // The partitions in use. Those from this number on are retired: they get no slots, but keep their messages.
+  // This field and the following ones are set only in partition 0. `count` is the number of partitions in use.
+  // Partitions from this number on are retired: they get no slots, but keep their messages.
   PartitionNumber count = 0;
   PartitionNumber policy_count = 0;           // the last value of the policy key that took effect
   std::vector<QueueId> partitions = {};       // by number; the list never gets shorter
-  std::shared_ptr<const SlotMap> slots = {};  // names only these
+  std::shared_ptr<const SlotMap> slots = {};  // refers only to `partitions`
   std::uint64_t vetoes = 0;                   // the number of VetoDeletion commands that were applied
 };
 
 // The wanted number of members of a queue, and the changes that are in progress (assignment/members.hpp).
 struct MemberGroup {
   std::vector<NodeId> joining = {};  // mirrors that become members once they are in sync; until then they do not count
-  std::vector<NodeId> leaving = {};  // members that go once a majority of the rest has everything; never all copies
+  // Members that leave once a majority of the rest holds everything; never all members.
+  std::vector<NodeId> leaving = {};
   // Members that are gone with their data. They count for the majority until the owner has made sure that the rest has
   // every confirmed message.
   std::uint8_t vacant_seats = 0;
@@ -230,16 +234,16 @@ struct MemberGroup {
   friend bool operator==(const MemberGroup&, const MemberGroup&) = default;
 };
 
-// A change of the nodes of a queue that needs replication first (assignment/moves.hpp).
+// A pending change of a queue's nodes, which must wait for replication (assignment/moves.hpp).
 struct QueueMove {
-  NodeId to = {};           // gets a copy, unless it has one; none: the queue does not move
-  NodeId from = {};         // loses its copy when `to` is in sync; none: no node does
+  NodeId to = {};           // gets a replica, unless it has one; none: the queue does not move
+  NodeId from = {};         // loses its replica when `to` is in sync; none: no node does
   bool takes_over = false;  // `to` becomes the owner when it is in sync
   friend bool operator==(const QueueMove&, const QueueMove&) = default;
 };
 
-// A copy that has missed an election whose winner may have lacked confirmed messages (docs/internals/election.md). It
-// gets no batches, which would erase these messages, until an owner has merged it.
+// A replica that has missed an election whose winner may have lacked confirmed messages (docs/internals/election.md).
+// It receives no replication batches, which would erase these messages, until an owner has merged it.
 struct UnmergedReplica {
   static constexpr std::size_t kGapsMax = 16;
 
@@ -251,28 +255,28 @@ struct UnmergedReplica {
   };
 
   NodeId node;
-  // Only a replica with a higher stamp can hold more than the winner. None: the winner was damaged or had no stamp, so
-  // any replica can.
+  // The winner's version. Only a replica with a higher version can hold more than the winner. None if the winner was
+  // damaged or had no version, so that any replica can.
   std::optional<WinnerVersion> version = {};
   // The first and the last position of each range that the winner lacked, ascending. Not empty.
   std::vector<Position> gaps = {};
   friend bool operator==(const UnmergedReplica&, const UnmergedReplica&) = default;
 };
 
-// The copies of a durable queue that stay as they are, because each may be the last one with a confirmed message. Only
-// an owner that has won its election releases one, or the removal of its node. Empty below the feature
-// kRetainedReplicas.
+// The replicas of a durable queue that are kept unchanged, because each may be the last one with a confirmed message. A
+// replica is released only by an owner that has won its election, or by the removal of its node. Empty without the
+// feature kRetainedReplicas.
 struct RetainedReplicas {
-  // The nodes that have lost their place as a mirror or as the owner of a classic queue, and have not got one again.
+  // The nodes that have lost their place as a mirror or as the owner of a classic queue, and have not regained one.
   std::vector<NodeId> former_mirrors = {};
-  std::vector<UnmergedReplica> unmerged = {};  // of nodes in any role, each at most once
+  std::vector<UnmergedReplica> unmerged = {};  // nodes in any role, each at most once
   // Absent nodes for which an election or a chunk repair has waited because of damage. Together with `unmerged`, at
   // most limits::kNodesMax.
   std::vector<NodeId> awaited = {};
   friend bool operator==(const RetainedReplicas&, const RetainedReplicas&) = default;
 
   bool empty() const { return former_mirrors.empty() && !has_protected(); }
-  // Null if the node has no entry in `unmerged`.
+  // Returns the node's entry in `unmerged`, or null.
   const UnmergedReplica* find_unmerged(NodeId node) const {
     const auto found = std::ranges::find(unmerged, node, &UnmergedReplica::node);
     return found == unmerged.end() ? nullptr : &*found;
@@ -280,7 +284,7 @@ struct RetainedReplicas {
   // A replica is *protected* while it is unmerged or awaited: no owner replicates to it.
   bool is_protected(NodeId node) const { return find_unmerged(node) != nullptr || contains(awaited, node); }
   bool has_protected() const { return !unmerged.empty() || !awaited.empty(); }
-  // Each node once, those of `unmerged` first.
+  // Returns the nodes with protected replicas, each once, those in `unmerged` first.
   std::vector<NodeId> protected_nodes() const {
     std::vector<NodeId> nodes;
     for (const UnmergedReplica& replica : unmerged) nodes.push_back(replica.node);
@@ -312,25 +316,26 @@ struct QueueDefinition {
   QueueType type = QueueType::classic;  // set by the declaration, and changed only by ConvertQueue
   bool syncing = false;                 // an operator has requested that mirrors get the old messages they lack
   // `arguments` is incomplete, because the definition comes from the manifest of a ram node that had no replica of the
-  // queue, or ran version 0.6.0 or older. Never so in the cluster's catalog.
+  // queue, or ran version 0.6.0 or older. Never true in the cluster's catalog.
   bool lacks_arguments = false;
   // Oldest first, without the owner. Only running nodes, unless the owner is down or the queue has members.
   std::vector<NodeId> mirrors = {};
-  // In the order in which they joined. Of a classic queue: the mirrors that have every confirmed message. With members:
-  // those that have caught up and follow closely, which makes them good candidates, but proves nothing.
+  // The in-sync mirrors, in the order in which they joined. For a classic queue, these hold every confirmed message.
+  // For a queue with members, these have caught up and follow closely, which makes them good candidates but guarantees
+  // nothing.
   std::vector<NodeId> in_sync = {};
   std::uint64_t mirrors_version = 0;  // grows with every change of owner, mirrors, in_sync, group or retained
-  // The last epoch in which a classic queue has lost all its mirrors; zero: none. They have dropped their copies then,
-  // so their answers to an election of that epoch may be outdated.
+  // The last epoch in which a classic queue lost all its mirrors, or zero. The mirrors dropped their replicas then, so
+  // their answers to an election of that epoch may be outdated.
   Epoch unmirrored_epoch = {};
-  QueueMove move = {};  // `to` and `from` have copies
+  QueueMove move = {};  // both `to` and `from` hold replicas
   Sparse<EpochHistory> history = {};
   Sparse<Partitioning> partitioning = {};
   Sparse<MemberGroup> group = {};
   Sparse<RetainedReplicas> retained = {};
   Sparse<QueueControls> controls = {};
 
-  // Whether the owner and the mirrors are fixed nodes, of which a majority must have each message.
+  // Whether the owner and the mirrors are fixed nodes, of which a majority must hold each message.
   bool has_members() const {
     return type == QueueType::quorum || type == QueueType::stream || type == QueueType::delayed;
   }
@@ -338,16 +343,16 @@ struct QueueDefinition {
   // Whether the queue is paused, or its arguments were ever updated.
   bool has_controls() const { return is_paused() || !controls->former_arguments.empty(); }
   bool is_partition() const { return static_cast<bool>(partitioning->first); }
-  // Whether it holds the messages of the delayed exchange with the same name.
+  // Whether this queue holds the messages of the delayed exchange with the same name.
   bool is_delayed() const { return type == QueueType::delayed; }
-  // Whether clients cannot name it.
+  // Whether the queue is hidden from clients, which cannot refer to it by name.
   bool is_hidden() const { return partitioning->number != 0 || is_delayed(); }
   // The id by which clients and operators know the queue.
   QueueId whole_id() const { return is_partition() ? partitioning->first : ref.id; }
   bool exclusive() const { return static_cast<bool>(exclusive_owner.id); }
   bool mirrored_by(NodeId node) const { return std::find(mirrors.begin(), mirrors.end(), node) != mirrors.end(); }
   bool has_replica_on(NodeId node) const { return owner == node || mirrored_by(node); }
-  // Also counts a retained copy, which gets no new messages.
+  // Whether the node stores a replica, including a retained one that receives no new messages.
   bool is_stored_on(NodeId node) const { return has_replica_on(node) || retained->has(node); }
   // Returns whether the queue and its messages survive a restart of its node. An exclusive queue ends with its
   // connection.
@@ -363,26 +368,27 @@ struct RebalanceScope {
   friend bool operator==(const RebalanceScope&, const RebalanceScope&) = default;
 };
 
-// The last request of an operator to make the shares of the nodes even. It is in the catalog so that the next leader
-// continues it (cluster/placement).
+// The last rebalance that an operator requested. It is stored in the catalog so that the next leader can continue it
+// (cluster/placement).
 struct RebalanceDefinition {
   static constexpr std::size_t kLargeQueuesMax = 1000;
-  // The values are on disk.
+  // The values are stored on disk.
   enum class State : std::uint8_t { none, running, finished, cancelled };
 
   RebalanceScope scope = {};
-  // These move only if other queues do not suffice, and in this order. The catalog does not know the sizes of queues.
+  // Queues that move only if moving the others is not enough, and in this order. The catalog itself does not know the
+  // sizes of queues.
   std::vector<QueueId> large_queues = {};
   State state = State::none;
-  Revision begun_at = {};          // distinguishes it from earlier ones
-  std::vector<NodeId> nodes = {};  // that took queues when it began; it waits while one of them cannot
+  Revision begun_at = {};          // identifies this rebalance
+  std::vector<NodeId> nodes = {};  // the eligible nodes at the start; the rebalance waits while one is not
 
   bool is_running() const { return state == State::running; }
 };
 
 enum class DestinationKind : std::uint8_t { queue, exchange };
 
-// Identified by all of its fields. The order of the arguments does not matter.
+// A binding is identified by all of its fields. The order of the arguments does not matter.
 struct BindingDefinition {
   ExchangeId source;
   DestinationKind kind = DestinationKind::queue;
@@ -409,13 +415,13 @@ inline constexpr std::size_t kGenerationsMax = 16;
 
 // The state of a log when a forced recovery began a generation from it.
 struct GenerationStart {
-  Epoch epoch = {};    // the highest one
+  Epoch epoch = {};    // the highest epoch
   QueueId queue = {};  // the last id assigned up to `revision`
   std::uint64_t epoch_offset = 0;
   Revision revision = {};       // the last one of the former generation
   bool is_from_backup = false;  // the founder's replicas may be older than its catalog says
   // The founder also applied entries that it did not know to be committed, and other nodes may have committed different
-  // ones in their place. These many revisions and queue ids before the start are therefore not known to be shared.
+  // ones in their place. This many revisions and queue ids before the start are therefore not known to be shared.
   std::uint64_t doubtful_revisions = 0;
   std::uint64_t doubtful_queues = 0;
 
@@ -440,7 +446,7 @@ struct GenerationHistory {
   std::vector<std::uint64_t> ids = {};       // the last one is the log's own; only the latest are kept
   Epoch floor = {};                          // epochs above it with this log's offset began in this generation
   QueueId queues = {};                       // queues with higher ids were declared in this generation
-  std::vector<GenerationStart> starts = {};  // of the last ids, in their order
+  std::vector<GenerationStart> starts = {};  // one for each of the last `ids`, in the same order
   bool suspends_members = false;  // no majority of the nodes has run in this generation yet (are_members_suspended)
   friend bool operator==(const GenerationHistory&, const GenerationHistory&) = default;
 

@@ -8,7 +8,7 @@
 
 namespace warren::broker {
 
-// 1, true, <<"text">>, [1,2], [{<<"key">>,1}].
+// Formats a value as an Erlang term, such as 1, true, <<"text">>, [1,2] or [{<<"key">>,1}].
 std::string erlang_term(const amqp::Value& value);
 std::string erlang_term(const amqp::Table& table);
 // Returns "none" for null.

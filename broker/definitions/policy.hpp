@@ -12,13 +12,14 @@
 namespace warren::broker {
 
 // A queue has at most one effective policy of each kind, so that users cannot override the limits of operators. The
-// values are on disk.
+// values are stored on disk.
 enum class PolicyKind : std::uint8_t { user, operators };
 
-// The objects to which a policy applies. The values are on disk.
+// The objects to which a policy applies. The values are stored on disk.
 enum class ApplyTo : std::uint8_t { all, queues, exchanges, classic_queues, quorum_queues, streams };
 
-// The values are on disk. A stored one may be missing here, or have no implementation (queue/queue_types.hpp).
+// The values are stored on disk. A stored value may be missing from this list, or have no implementation
+// (queue/queue_types.hpp).
 enum class QueueType : std::uint8_t { classic, quorum, stream, delayed, unknown = 255 };
 
 struct PolicyDefinition {
@@ -27,9 +28,9 @@ struct PolicyDefinition {
   std::string name;
   std::string pattern;  // regular expression, matched anywhere in the name (base/regex)
   ApplyTo apply_to = ApplyTo::all;
-  std::int64_t priority = 0;  // the highest matching one is effective; among equal ones the first by name
-  amqp::Table definition;     // integers have 64 bits, texts are long strings
-  // Only of a federation policy that a user without the tag `administrator` has set (shovel::restrict_sources()).
+  std::int64_t priority = 0;  // the highest matching priority wins; ties go to the first by name
+  amqp::Table definition;     // integers have 64 bits, strings are long strings
+  // Set only for a federation policy from a user without the `administrator` tag (shovel::restrict_sources()).
   std::string author = {};
 };
 
@@ -37,7 +38,7 @@ struct PolicyDefinition {
 struct EffectivePolicy {
   std::string user;       // name of the user policy; empty: none
   std::string operators;  // name of the operator policy; empty: none
-  amqp::Table settings;   // of both policies, merged
+  amqp::Table settings;   // the merged settings of both policies
 };
 
 // Converts to "queues" etc., and back. parse_apply_to() returns false for an unknown word.
@@ -62,7 +63,8 @@ constexpr bool applies_to_exchanges(ApplyTo apply_to) {
   return apply_to == ApplyTo::all || apply_to == ApplyTo::exchanges;
 }
 
-// Returns whether the policy is one for queues of this type, whatever their names. None: for exchanges.
+// Returns whether the policy applies to queues of this type, ignoring its pattern. If `queue` is nullopt, checks for
+// exchanges.
 bool is_applicable(const PolicyDefinition& policy, std::optional<QueueType> queue);
 
 // ---- policy keys that the broker uses ----

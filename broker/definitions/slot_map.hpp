@@ -12,7 +12,7 @@
 
 namespace warren::broker {
 
-// Below kPartitionsMax.
+// The index of a partition, below kPartitionsMax.
 using PartitionNumber = std::uint16_t;
 inline constexpr std::size_t kPartitionsMax = 256;
 
@@ -30,8 +30,8 @@ using HandOverId = std::uint64_t;
 struct SlotRange {
   Slot first = 0;
   Slot last = 0;
-  PartitionNumber partition = 0;  // gets the new messages
-  // During a hand-over `source` has older messages, and `partition` delivers none of these slots.
+  PartitionNumber partition = 0;  // the partition that receives new messages
+  // During a hand-over `source` still holds older messages, and `partition` delivers none of these slots.
   HandOverId hand_over = 0;
   PartitionNumber source = 0;  // zero without a hand-over
   PartitionNumber wanted = 0;  // the final destination; differs from `partition` only during a hand-over
@@ -59,15 +59,15 @@ struct SlotMap {
   // each slot.
   static constexpr std::size_t kRangesMax = 2048;
 
-  std::vector<SlotRange> ranges;  // ascending; together they are all slots, and neighbours differ in their state
+  std::vector<SlotRange> ranges;  // ascending; they cover all slots, and neighbours differ in their state
   HandOverId version = 0;         // grows whenever hand-overs begin, so no hand-over has a higher id
 
-  // Equal ranges for that many partitions.
+  // Returns a map that divides the slots equally among this many partitions.
   static SlotMap even(std::size_t partitions);
 
-  // Whether the ranges are all slots, and name only partitions below this number.
+  // Whether the ranges cover all slots, and name only partitions below this number.
   bool is_valid(std::size_t partitions) const;
-  // `partitions`: all of the queue. `in_use`: those that are not retired.
+  // `partitions`: the queue's total number of partitions. `in_use`: the number that are not retired.
   void check_invariants(std::size_t partitions, std::size_t in_use) const;
   const SlotRange& range_of(Slot slot) const;
   // The number of slots whose new messages the partition gets.
@@ -91,7 +91,7 @@ struct SlotMap {
   }
 };
 
-// The number in x-partitions or in the policy key. Zero: the value is null or invalid.
+// Parses the value of x-partitions or of the policy key. Returns zero if the value is null or invalid.
 PartitionNumber partition_count(const amqp::Value* value);
 
 }  // namespace warren::broker

@@ -14,7 +14,7 @@ namespace warren::broker {
 
 class Message;
 
-// Below kSlots.
+// A hash slot, below kSlots.
 using Slot = std::uint16_t;
 inline constexpr std::size_t kSlots = 16'384;
 inline constexpr std::string_view kPartitionKeyHeader = "x-partition-key";
@@ -25,8 +25,8 @@ Slot key_slot(std::string_view key);
 // The slot of the header kPartitionKeyHeader, if there is one. `properties`: null if the message has none.
 std::optional<Slot> header_slot(const amqp::PropertiesView* properties);
 
-// The slot of a message for the queue with this name: that of its header, or else of its routing key. None: the message
-// has no key, because the routing key is empty or the queue's name.
+// The slot of a message for the queue with this name: that of its header, or else of its routing key. Returns nullopt
+// if the message has no key, because the routing key is empty or the queue's name.
 std::optional<Slot> message_slot(std::string_view queue, std::string_view routing_key, std::optional<Slot> of_header);
 std::optional<Slot> message_slot(std::string_view queue, const Message& message);
 

@@ -1,11 +1,11 @@
-// A value that nearly always is its default, and then takes the space of one pointer.
+// Stores a value that nearly always has its default, and then takes only the space of one pointer.
 #pragma once
 
 #include <memory>
 
 namespace warren::broker {
 
-// Is copied like a value.
+// An optional heap allocation with value semantics: copying a Sparse copies the value.
 template <class Value>
 class Sparse {
  public:
@@ -17,7 +17,7 @@ class Sparse {
 
   const Value& operator*() const { return value_ == nullptr ? kDefault : *value_; }
   const Value* operator->() const { return &**this; }
-  // Allocates the value, if it is the default so far.
+  // Returns the value for modification, and allocates it on first use.
   Value& edit() {
     if (value_ == nullptr) value_ = std::make_unique<Value>();
     return *value_;

@@ -22,7 +22,7 @@ namespace warren::broker {
 // the greatest dependence among them.
 enum class RouteDependence : std::uint8_t {
   none,     // all messages have the same route
-  key,      // the routing keys
+  key,      // the route depends on the routing keys
   message,  // properties of the message, or chance: the route cannot be cached
 };
 
@@ -34,7 +34,7 @@ class RoutingInput {
       : keys_(keys), properties_(properties), local_node_(here), rng_(rng) {}
 
   std::span<const std::string_view> keys() const { return keys_; }
-  // Null if the message has none.
+  // The message's properties, or null if it has none.
   const amqp::PropertiesView* properties() const { return properties_; }
   // The headers table, decoded at the first call. Empty if the message has none.
   const amqp::Table& headers() const;
@@ -57,10 +57,10 @@ class RouteSink {
 
   // Counts work beyond that of the added bindings.
   void spend(std::uint64_t units) { work_.spend(units); }
-  // A type that can continue later stops when this is true.
+  // Whether the work budget is spent. An exchange type that can resume later should stop then.
   bool is_exhausted() const { return work_.spent(); }
 
-  // Also collects the bindings themselves from now on.
+  // From now on, also appends the matching bindings to `bindings`.
   void record_bindings(std::vector<const Binding*>& bindings) { bindings_ = &bindings; }
 
   void add(const Binding& binding) {
@@ -72,7 +72,7 @@ class RouteSink {
       exchanges_.push_back(binding.exchange);
   }
 
-  // The exchange stores the message for later bindings.
+  // Requests that the exchange store the message for later bindings.
   void keep_in_history() { in_history_ = true; }
   bool is_in_history() const { return in_history_; }
 
@@ -110,7 +110,7 @@ class ExchangeType {
   ExchangeType& operator=(const ExchangeType&) = delete;
 
   RouteDependence dependence() const { return dependence_; }
-  // For an exchange that looks at the message before its bindings do.
+  // Marks routes as dependent on the whole message, for an exchange that inspects the message before its bindings do.
   void depend_on_message() { dependence_ = RouteDependence::message; }
   // Number of messages that the exchange stores for later bindings; 0 for most types.
   std::uint64_t history_size() const { return history_size_; }
@@ -118,8 +118,8 @@ class ExchangeType {
   // Whether a message follows only one of several suitable bindings, chosen by a hash or at random.
   virtual bool chooses_one() const { return false; }
 
-  // The binding keeps its address until it is removed. Bindings come in the order of their numbers. The type may use
-  // type_links and type_data.
+  // Adds a binding, whose address stays valid until it is removed. Bindings are added in the order of their numbers.
+  // The type may use type_links and type_data.
   virtual void add(Binding& binding) = 0;
   // Requires: the binding was added.
   virtual void remove(Binding& binding) = 0;
@@ -132,7 +132,7 @@ class ExchangeType {
     return true;
   }
 
-  // Tells an operator why route() does not add this binding.
+  // Returns an explanation, for operators, of why this binding does not match.
   virtual std::string explain_mismatch(const Binding&, const RoutingInput&) const {
     return "the exchange does not select this binding for this message";
   }
@@ -148,9 +148,9 @@ struct ExchangeTypeInfo {
   std::optional<std::string> (*check_arguments)(const amqp::Table& arguments);
   std::optional<std::string> (*check_binding)(std::string_view key, const amqp::Table& arguments,
                                               DestinationKind destination);
-  // Requires: valid arguments.
+  // Creates the routing state of an exchange. Requires: valid arguments.
   std::unique_ptr<ExchangeType> (*make)(const amqp::Table& arguments);
-  std::span<const std::string_view> arguments = {};  // that users may give to this type alone
+  std::span<const std::string_view> arguments = {};  // the arguments specific to this type
 };
 
 std::optional<std::string> accept_any_arguments(const amqp::Table& arguments);

@@ -1,5 +1,5 @@
-// Routes a message of the broker itself, such as a dead letter, in as many steps as that takes. Tenants choose the keys
-// and the bindings, so one route can take seconds.
+// Routes a message that the broker itself publishes, such as a dead letter, in as many steps as that takes. Tenants
+// choose the keys and the bindings, so one route can take seconds.
 #pragma once
 
 #include <memory>
@@ -21,7 +21,7 @@ class ResumableRoute {
                                                 std::vector<std::string> keys, Rng& rng, WorkBudget& work);
 
  private:
-  // The walk refers to the other fields.
+  // The state of an interrupted search. The walk refers to the other fields.
   struct Interrupted {
     MessageRef message;
     amqp::PropertiesView properties;

@@ -30,7 +30,7 @@ class RouteCache {
     }
   }
 
-  // The route of this key, or of every key. Valid until the next change of the cache.
+  // Returns the cached route for this key, or the route that applies to every key. Valid until the cache changes.
   std::optional<Queues> find(ExchangeId exchange, std::string_view key) const {
     return find(table_hash(key, exchange.value), exchange, key, false);
   }

@@ -1,4 +1,4 @@
-// Finds the queues for a message by exchange and routing key (docs/reference/conformance.md, 8.2).
+// Finds the queues for a message by exchange and routing key.
 #pragma once
 
 #include <cstddef>
@@ -109,9 +109,9 @@ class Router {
   NodeId local_node_;
   RouteCache cache_;
   bool is_cacheable_ = false;
-  RouteWalk walk_;                    // the current or last one
-  bool has_partitions_ = false;       // the last route
-  std::vector<QueueRef> partitions_;  // that route, if so
+  RouteWalk walk_;                    // the current or last search
+  bool has_partitions_ = false;       // the last route includes a partitioned queue
+  std::vector<QueueRef> partitions_;  // the last route with partitions chosen, if has_partitions_
   KeylessRoutes keyless_;
 };
 

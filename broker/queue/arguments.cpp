@@ -122,7 +122,8 @@ bool is_same_without_arguments(const QueueDefinition& a, const QueueDefinition& 
 }
 
 // These arguments become the exchange and the routing key of a message. They are not checked in the table of arguments,
-// because version 0.4.0 has stored longer ones, and all nodes must decide alike whether such a queue can be converted.
+// because a catalog from version 0.4.0 may contain longer ones, and all nodes must decide alike whether such a queue
+// can be converted.
 std::optional<ClientError> check_dead_letter_names(const QueueDefinition& wanted, std::string_view vhost) {
   for (const std::string_view name : {"x-dead-letter-exchange", "x-dead-letter-routing-key"}) {
     const Value* value = wanted.arguments.find(name);

@@ -44,7 +44,7 @@ std::optional<ClientError> check_equivalence(const QueueDefinition& existing, co
 struct ConsumerArguments {
   std::int32_t priority = 0;
   bool cancel_on_failover = false;  // the consumer is cancelled when the queue's owner changes
-  // The consumer's own x-consumer-timeout, which replaces those of its queue and node. 0: it has none.
+  // The consumer's own x-consumer-timeout, which replaces those of its queue and node. 0 if it is not set.
   std::uint32_t ack_limit_ms = 0;
 };
 // The ack_limit_ms of a consumer that has asked for no limit, or for one of more than 49 days.

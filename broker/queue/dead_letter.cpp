@@ -87,7 +87,7 @@ void add_texts(const Value* value, std::vector<std::string>& keys) {
     if (element.text() != nullptr) keys.push_back(*element.text());
 }
 
-// Headers, and the arguments that version 0.4.0 has stored, may be longer than the names in a message can be.
+// Headers, and the arguments stored by version 0.4.0, may be longer than the names in a message can be.
 std::string_view as_short_string(std::string_view text) { return text.substr(0, limits::kShortStringBytesMax); }
 
 // Whether the message was last routed by its CC keys too. The routing key of a dead-letter target replaces them for

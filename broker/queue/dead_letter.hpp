@@ -1,4 +1,4 @@
-// Builds dead letters and detects cycles (docs/reference/conformance.md, 8.6).
+// Builds dead letters and detects cycles.
 #pragma once
 
 #include <optional>
@@ -42,7 +42,7 @@ std::set<std::string> cycle_queues(const Message& dead_letter);
 
 // Whether the dead letter has passed through so many queues, without any client rejecting or publishing it, that its
 // history cannot be shortened to limits::kAddedListBytesMax. Forgetting those queues could hide a cycle, so the caller
-// must treat the letter as being in one.
+// must treat the dead letter as part of a cycle.
 bool has_overlong_history(const Message& dead_letter);
 
 // Returns the message as if a client had republished it, so that cycle detection ignores its earlier x-death entries.

@@ -16,7 +16,7 @@
 namespace warren::broker {
 
 struct InvalidDeduplication {
-  std::string_view name;  // of the argument or policy key
+  std::string_view name;  // name of the argument or policy key
   std::string reason;
 };
 

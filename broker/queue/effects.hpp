@@ -89,7 +89,7 @@ struct QueueEffects {
   QueuePhase phase = QueuePhase::serving;
   // How long the queue waits for an unresponsive node.
   Instant wait_limit_ms = timeouts::kDefaultWaitLimit_ms;
-  FeatureLevel feature_level = kFeatureLevel;  // that the catalog has committed
+  FeatureLevel feature_level = kFeatureLevel;  // the level that the catalog has committed
   // Takes the messages of a purged or deleted queue. Null: the queue frees them within the call.
   DroppedMessages* dropped = nullptr;
   // Counters of the queue and of all queues of the shard. Null: nothing is counted.

@@ -21,7 +21,7 @@ bool is_same_argument(std::string_view name, const amqp::Value* one, const amqp:
 bool is_former_argument(const amqp::Table& former, std::string_view name, const amqp::Value* value);
 void add_former_argument(amqp::Table& former, std::string_view name, const amqp::Value* value);
 
-// Whether the table has the structure that is described above.
+// Whether the table is a valid QueueControls::former_arguments, as described at the top of this file.
 bool are_former_arguments(const amqp::Table& table);
 
 }  // namespace warren::broker

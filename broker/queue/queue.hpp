@@ -29,7 +29,7 @@ class DeliveryCounts;
 class Partition;
 class StreamLog;
 
-// The counters begin at zero on a new owner.
+// Deduplication statistics of a queue. The counters restart at zero on a new owner.
 struct DeduplicationStats {
   std::uint64_t duplicates = 0;  // publishes that were dropped
   std::uint64_t keys = 0;        // the keys that the queue remembers now
@@ -77,7 +77,7 @@ struct WaitingMessages {
   // The time since the oldest ready message arrived, even if it was delivered and requeued in between; 0 if there is
   // none. For a stream, this refers to the oldest message that some consumer has not received yet.
   std::int64_t oldest_age_s = 0;
-  // How many more messages of the usual size the length limits allow; none: no limit is in sight.
+  // How many more messages of the usual size the length limits allow, or nullopt if no limit applies.
   std::optional<std::uint64_t> room = {};
   bool drops_when_full = false;                   // false: a full queue rejects publishes
   std::optional<std::int64_t> expires_in_s = {};  // until the next message expires; none: it has no TTL
@@ -107,12 +107,12 @@ class Queue {
   // Cancels all consumers, sends the pending confirms and drops all messages. No call may follow.
   virtual void on_deleted(QueueEffects& effects) = 0;
 
-  // A node is down: the queue removes the consumers of its sessions, requeues their unacked messages and sends them
-  // nothing. Returns whether there were any. If the node's process may still run (`ended` is false), its consumers may
-  // return, and the queue does not count as unused until then. Requires: end_batch() follows.
+  // Called when a node is down. Removes the consumers of its sessions and requeues their unacked messages, without
+  // notifying them. Returns whether there were any. If the node's process may still run (`ended` is false), its
+  // consumers may return, and the queue does not count as unused until then. Requires: end_batch() follows.
   virtual bool on_node_down(NodeId node, const Now& now, QueueEffects& effects, bool ended) = 0;
-  // The process of a node that was down has ended. Returns whether the queue was waiting for its consumers. Requires:
-  // end_batch() follows.
+  // Called when the process of a node that was down has ended. Returns whether the queue was waiting for its consumers.
+  // Requires: end_batch() follows.
   virtual bool on_node_ended(NodeId, const Now&) { return false; }
   // Tells a new owner that the former owner had consumers on these nodes. They may subscribe again, so the queue does
   // not count as unused yet.
@@ -140,11 +140,11 @@ class Queue {
   // Requests chunks that are needed soon and not requested yet, up to about bytes_ahead. If `for_dead` is false, skips
   // chunks whose messages would only be dropped or dead-lettered, and returns whether there are any.
   virtual bool take_chunk_requests(std::size_t bytes_ahead, std::vector<ChunkRequest>& loads, bool for_dead) = 0;
-  // The store has read a requested chunk. Messages are missing if it is corrupt. Returns the number of lost messages.
+  // Called when the store has read a requested chunk. Messages are missing if the chunk is corrupt. Returns the number
+  // of lost messages.
   virtual std::uint32_t on_chunk_loaded(Priority priority, Position chunk, const std::vector<StoredMessage>& messages,
                                         const Now& now, QueueEffects& effects) = 0;
-  // Visits the ready messages of a priority level whose positions follow `after`. Returns false if the visitor stopped
-  // early.
+  // Visits the ready messages of a priority whose positions follow `after`. Returns false if the visitor stopped early.
   virtual bool visit_ready(Priority priority, Position after, ReadyVisitor& visitor) const = 0;
   // Removes the listed messages that are still ready, as if they were acked, and returns how many it removed. Requires:
   // `removals` is in ascending order, and end_batch() follows.

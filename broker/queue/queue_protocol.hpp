@@ -81,7 +81,7 @@ struct Enqueue {
   bool wants_confirm() const { return is_numbered() ? is_awaited : sequence != 0; }
 };
 
-// The record of an unacked delivery in its queue, which stays in memory when the message is paged out.
+// The size of the record of an unacked delivery in its queue, which stays in memory when the message is paged out.
 inline constexpr std::size_t kQueueUnackedBytes = 64;
 
 // Registers a consumer. The reply is ConsumeOk or ConsumeRefused.
@@ -350,7 +350,7 @@ struct ConsumeRefused {
   QueueRef queue;
   ChannelRef channel;
   ConsumerId consumer;
-  RequestStatus status = RequestStatus::processed;  // if processed, exclusive use forbids the consumer
+  RequestStatus status = RequestStatus::processed;  // if `processed`, an exclusive consumer is the cause
 };
 
 struct CancelOk {
@@ -361,7 +361,7 @@ struct CancelOk {
 };
 
 struct GetReply {
-  MessageRef message;  // none: the queue is empty
+  MessageRef message;  // null if the queue is empty
   QueueRef queue;
   Position position = 0;
   ChannelRef channel;

@@ -51,8 +51,8 @@ class RemovalRecorder {
   static constexpr Instant kLineInterval_ms = 60'000;
   // An incident ends this long after its last removal.
   static constexpr Instant kRemembered_ms = 300'000;
-  // An incident with `is_kept` ends this long after its last report. The queue retries every few seconds, so this much
-  // silence means that the cause is fixed.
+  // An incident with `is_kept` ends this long after its last report. The queue retries every few seconds, so this long
+  // without a report means that the cause is fixed.
   static constexpr Instant kKeptRemembered_ms = 10'000;
 
   // `catalog`: the shard's Catalog, a type that this layer may not include. Requires: the catalog outlives this.

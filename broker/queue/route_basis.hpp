@@ -1,4 +1,4 @@
-// Records with which definitions a message was routed, for the case that its queue is missing when it arrives.
+// Records which definitions a message was routed with, in case its queue is missing when it arrives.
 #pragma once
 
 #include <cstdint>
@@ -15,16 +15,18 @@ enum class Absence : std::uint8_t {
   unknown,
 };
 
-// The default value stands for definitions that may have been out of date.
+// Tells whether a route was computed from current definitions. The default value stands for definitions that may have
+// been out of date.
 class RouteBasis {
  public:
   RouteBasis() = default;
   // The definitions were current, and belonged to this generation (GenerationHistory::current).
   static RouteBasis current_in(std::uint64_t generation) { return RouteBasis(tag_of(generation)); }
-  // The definitions were current on the peer that has sent the message. Nodes of different generations exchange none.
+  // The definitions were current on the peer that has sent the message. Nodes of different generations exchange no
+  // messages.
   static RouteBasis current_on_peer() { return RouteBasis(kOnPeer); }
 
-  // `generation`: that of the catalog which lacks the queue.
+  // Returns why a queue of the route is missing. `generation` is that of the catalog that lacks the queue.
   Absence explain_absence(std::uint64_t generation) const {
     return tag_ == kOnPeer || tag_ == tag_of(generation) ? Absence::deleted_since : Absence::unknown;
   }
@@ -35,7 +37,7 @@ class RouteBasis {
   static constexpr std::uint32_t kOnPeer = 1;
 
   explicit RouteBasis(std::uint32_t tag) : tag_(tag) {}
-  // The ids of generations are random, and half of their bits are enough to tell them apart.
+  // Shortens a generation id. The ids are random, so half of their bits are enough to tell them apart.
   static std::uint32_t tag_of(std::uint64_t generation) { return static_cast<std::uint32_t>(generation) | 2; }
 
   std::uint32_t tag_ = 0;

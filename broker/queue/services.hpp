@@ -1,7 +1,7 @@
 // The components of a shard that send commands to queues as a client's session does.
 //
 // A command names the session that gets its reply, and replies find their way by node, shard and session id. A service
-// uses the same way: it has a session id that no client gets, the same on every shard.
+// uses the same mechanism, with a session id that no client gets and that is equal on every shard.
 #pragma once
 
 #include <cstdint>

@@ -85,7 +85,7 @@ struct QueueSettings {
   std::optional<double> delivery_rate = {};  // deliveries per second; for a partition, its share. None: unlimited
   std::optional<DeduplicationSettings> deduplication = {};  // none: every publish is enqueued
 
-  // The number of priority levels.
+  // The number of priorities, including priority 0.
   std::size_t levels() const { return max_priority ? std::size_t{*max_priority} + 1 : 1; }
   // Whether the queue counts how often each message was requeued.
   bool counts_deliveries() const {

@@ -6,9 +6,9 @@
 
 namespace warren::broker {
 
-// Converts those strings of a declaration or basic.consume to integers and booleans. Leaves a string that is neither
-// for the usual checks to refuse. `stored`: the arguments of the existing queue, or null. A string that it contains
-// stays, so that the declaration remains equivalent.
+// Converts such string arguments of a declaration or basic.consume to integers and booleans. Leaves a string that is
+// neither for the usual checks to refuse. `stored`: the arguments of the existing queue, or null. A string that is
+// stored there is not converted, so that the declaration remains equivalent.
 void convert_string_arguments(amqp::Table& arguments, const amqp::Table* stored = nullptr);
 
 }  // namespace warren::broker

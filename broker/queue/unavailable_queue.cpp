@@ -67,7 +67,7 @@ std::unique_ptr<Queue> make_unavailable_queue(QueueRef ref, const QueueSettings&
 
 }  // namespace
 
-// The only argument with an effect is x-max-priority: chunks are stored by level.
+// The only argument with an effect is x-max-priority: chunks are stored by priority.
 const QueueTypeInfo kUnavailableQueue{.erlang_name = "unknown",
                                       .arguments = accepted_arguments(QueueType::classic),
                                       .not_arguments = {},

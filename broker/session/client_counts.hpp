@@ -21,7 +21,8 @@ struct VhostTraffic {
   Tracked<SocketCounts> sockets;
 };
 
-// Sessions keep a reference to the counters that they need, so that counting takes no lookup.
+// The traffic counters of a shard's clients. Sessions keep references to the counters that they need, so counting takes
+// no lookup.
 class ClientCounts {
  public:
   MessageSizes sizes;
@@ -33,9 +34,9 @@ class ClientCounts {
     retention_ = object_retention(sessions);
   }
   StatsInterval interval() const { return interval_; }
-  // For counters of channels and connections.
+  // The history retention for the counters of channels and connections.
   const Retention& retention() const { return retention_; }
-  // For the counters of exchanges, of which one connection can use any number.
+  // The history retention for the counters of exchanges, of which one connection can use any number.
   Retention exchange_retention() const { return object_retention(exchanges_.size()); }
   void drop_exchange_histories() {
     exchanges_.for_each([](ExchangeId, const auto& counts) { counts->drop_history(); });
@@ -49,18 +50,18 @@ class ClientCounts {
 
   // The counters of a vhost. Those of a deleted vhost stay valid while they are referenced.
   std::shared_ptr<VhostTraffic> vhost(VhostId id, const Catalog& catalog);
-  // The counters of an exchange, valid until a command deletes it. `publish` has the messages from publishers, `routed`
-  // their copies for queues.
+  // The counters of an exchange, valid until a command deletes it. `publish` counts the messages from publishers, and
+  // `routed` the copies sent to queues.
   Tracked<MessageCounts>& exchange(ExchangeId id, const Catalog& catalog);
 
   // ---- for listings ----
 
   const Tracked<ChurnCounts>& all_churn() const { return churn_; }
-  // Includes connections that have not opened a vhost.
+  // The socket counters of all connections, including those that have not opened a vhost.
   const Tracked<SocketCounts>& all_sockets() const { return sockets_; }
-  // The sums of all vhosts, including deleted ones: the present one and the samples.
+  // The message totals of all vhosts, including deleted ones: the current values, followed by the samples.
   std::vector<MessageCounts> messages(const SampleTimes& times = {}) const;
-  // Null: there was no traffic.
+  // Returns the vhost's counters, or null if it has had no traffic.
   const VhostTraffic* find(VhostId id) const;
   const Tracked<MessageCounts>* find(ExchangeId id) const;
   // Calls visit(id, counts) for each exchange with traffic, also for some deleted ones.
@@ -78,8 +79,8 @@ class ClientCounts {
   Tracked<SocketCounts> sockets_;
   FlatMap<VhostId, std::shared_ptr<VhostTraffic>> vhosts_;
   FlatMap<ExchangeId, std::unique_ptr<Tracked<MessageCounts>>> exchanges_;
-  MessageCounts deleted_;  // messages of former vhosts
-  // Numbers of entries at which those of deleted objects are removed.
+  MessageCounts deleted_;  // messages of deleted vhosts
+  // The map sizes at which the entries of deleted objects are next removed.
   std::size_t vhosts_cleanup_ = kFirstCleanup;
   std::size_t exchanges_cleanup_ = kFirstCleanup;
 };

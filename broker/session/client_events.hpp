@@ -12,14 +12,14 @@ namespace warren::broker::session {
 
 // Each function adds an event to the context, unless the exchange has no binding or the connection is internal.
 
-// `failure`: the reason; none: the login has succeeded.
+// Emits the event for a login. `failure` is the reason for a refusal, or nullopt on success.
 void emit_login(const SessionState& session, std::string_view user, std::optional<std::string_view> failure,
                 SessionContext& context);
 void emit_connection_created(const SessionState& session, SessionContext& context);
-// Does nothing for a connection that was never opened.
+// Emits the event for a closed connection, unless the connection was never opened.
 void emit_connection_closed(const SessionState& session, SessionContext& context);
 void emit_channel_created(const SessionState& session, ChannelNumber channel, SessionContext& context);
-// Also for the consumers that the channel still has.
+// Emits the events for a closed channel and for its remaining consumers.
 void emit_channel_closed(const SessionState& session, const Channel& channel, SessionContext& context);
 void emit_consumer_created(const SessionState& session, const Channel& channel, const ChannelConsumer& consumer,
                            std::string_view queue, SessionContext& context);

@@ -1,4 +1,4 @@
-// Closes connections (docs/reference/conformance.md, 8.1).
+// Closes connections.
 #include <algorithm>
 #include <string>
 #include <utility>

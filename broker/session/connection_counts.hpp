@@ -14,7 +14,7 @@
 
 namespace warren::broker::session {
 
-// The clients of a vhost or of a user; with neither, of a whole node.
+// The connection and channel counts of a vhost or a user, or of a whole node if neither is set.
 struct ClientTotal {
   VhostId vhost = {};
   std::uint32_t connections = 0;
@@ -34,7 +34,8 @@ struct ClientTotal {
 };
 using ClientTotals = std::vector<ClientTotal>;  // one entry per key
 
-// Counts the shard's own clients. Others are set, for vhosts, users and nodes with a limit.
+// Counts the shard's own clients. The counts of other shards are set from outside, for the vhosts, users and nodes that
+// have a limit.
 class ConnectionCounts {
  public:
   struct Total {
@@ -44,32 +45,32 @@ class ConnectionCounts {
 
   // Memory that clients can make the node hold without publishing, so that no alarm stops its growth.
   enum class Held : std::uint8_t { unacked, output };
-  // What the connections of one vhost hold of one kind.
+  // How much of one kind of memory the connections of one vhost hold.
   struct Holding {
     std::size_t bytes = 0;
-    std::size_t connections = 0;  // that hold any
+    std::size_t connections = 0;  // number of connections that hold any
   };
 
-  // A connection to a vhost was opened. The user is empty for an operator.
+  // Counts a connection that has opened a vhost. The user is empty for an operator.
   void add(VhostId vhost, std::string_view user);
-  // Requires: a previous add() with the same arguments.
+  // Stops counting a connection. Requires: a previous add() with the same arguments.
   void remove(VhostId vhost, std::string_view user);
   // Replaces the number of channels of one connection.
   void change_channels(std::string_view user, std::size_t before, std::size_t now);
   // Replaces the memory of the channels and consumers of one connection.
   void change_channel_bytes(VhostId vhost, std::size_t before, std::size_t now);
-  // Likewise for the other memory that it holds.
+  // Replaces the amount of unacked deliveries or unsent output that one connection holds.
   void change_holding(VhostId vhost, Held kind, std::size_t before, std::size_t now);
   void set_remote(const ClientTotals& counts);
 
-  // The shard's own. The maps have only the vhosts and users that have clients here.
+  // The counts of this shard alone. The maps contain only the vhosts and users that have clients here.
   const std::map<VhostId, Total>& local_vhosts() const { return local_.vhosts; }
   const std::map<std::string, Total, std::less<>>& local_users() const { return local_.users; }
   Total local_user(std::string_view user) const { return of(local_.users, user); }
   Total local_node() const { return local_.node; }
   std::size_t local_channel_bytes(VhostId vhost) const;
   Holding local_holding(VhostId vhost, Held kind) const;
-  // On all nodes; node(): on all shards of this node.
+  // The totals over all nodes. node() returns the total over all shards of this node.
   Total vhost(VhostId vhost) const { return sum(of(local_.vhosts, vhost), of(remote_.vhosts, vhost)); }
   Total user(std::string_view user) const { return sum(local_user(user), of(remote_.users, user)); }
   Total node() const { return sum(local_.node, remote_.node); }
@@ -95,8 +96,8 @@ class ConnectionCounts {
 
   Counts local_;
   Counts remote_;
-  std::map<VhostId, std::size_t> channel_bytes_;          // of this shard; none is zero
-  std::map<std::pair<VhostId, Held>, Holding> holdings_;  // likewise
+  std::map<VhostId, std::size_t> channel_bytes_;          // on this shard; never zero
+  std::map<std::pair<VhostId, Held>, Holding> holdings_;  // on this shard; no empty entries
   bool changed_ = false;
 };
 

@@ -30,17 +30,17 @@
 
 namespace warren::broker::session {
 
-// The properties that the broker adds to each published message. RabbitMQ has message interceptors for that.
+// The properties that the broker adds to each published message. RabbitMQ uses message interceptors for this.
 struct ArrivalHeaders {
   enum class Mode : std::uint8_t { off, unless_present, overwrite };
 
-  Mode timestamp = Mode::off;     // the property, and the header timestamp_in_ms
+  Mode timestamp = Mode::off;     // the timestamp property, and the header timestamp_in_ms
   Mode routing_node = Mode::off;  // the header x-routed-by
 
   bool is_on() const { return timestamp != Mode::off || routing_node != Mode::off; }
 };
 
-// The operator's settings. Names as in rabbitmq.conf.
+// The operator's settings for sessions, named as in rabbitmq.conf.
 struct SessionSettings {
   std::string node_name = "warren@localhost";
   std::string cluster_name = "warren@localhost";
@@ -52,12 +52,12 @@ struct SessionSettings {
   std::int64_t handshake_timeout_ms = 10'000;
   std::int64_t send_timeout_ms = 30'000;        // a client that reads no output for this long is disconnected; 0: never
   std::uint32_t consumer_max_per_channel = 0;   // 0: no limit
-  std::uint16_t default_consumer_prefetch = 0;  // of a channel without basic.qos; 0: no limit
+  std::uint16_t default_consumer_prefetch = 0;  // for channels without basic.qos; 0: no limit
   // Limits of the whole node; none: no limit.
   std::optional<std::uint32_t> connection_max = {};
   std::optional<std::uint32_t> channel_max_per_node = {};
-  // The memory of the channels and consumers of one vhost on this shard, and likewise of its unacked deliveries and its
-  // unsent output. It follows from the memory watermark.
+  // The memory limit for the channels and consumers of one vhost on this shard, and likewise for its unacked deliveries
+  // and its unsent output. Derived from the memory watermark.
   std::uint64_t vhost_channel_bytes_max = UINT64_MAX;
   std::uint64_t provisional_bytes_max = UINT64_MAX;  // see ProvisionalRoutes; follows from the watermark too
   std::vector<std::string> auth_mechanisms = {"PLAIN", "AMQPLAIN"};
@@ -68,15 +68,15 @@ struct SessionSettings {
   ArrivalHeaders arrival_headers = {};
 };
 
-// The driver passes the replies to Session::on_backend_reply().
+// A session's request to an authentication backend. The driver passes the replies to Session::on_backend_reply().
 struct SessionRequest {
   SessionId session;
   access::BackendRequest request;
 };
 
-// For the event exchange; see client_events.hpp.
+// An event for the event exchange; see client_events.hpp.
 struct ClientEvent {
-  std::string_view key;  // a literal
+  std::string_view key;  // the routing key; a string literal
   amqp::Table headers;
   std::string user;
 };
@@ -90,7 +90,8 @@ enum Alarm : std::uint8_t {
 };
 inline constexpr std::uint8_t kBlockingAlarms = kMemoryAlarm | kDiskAlarm;
 
-// The shard creates one for each step. Sessions append their effects and change nothing else.
+// The environment of sessions, which the shard provides for each step. Sessions append their effects and change nothing
+// else.
 struct SessionContext {
   const SessionSettings& settings;
   const Catalog& catalog;
@@ -106,23 +107,24 @@ struct SessionContext {
   std::vector<SessionMessage>& session_messages;
   std::vector<HistoryMessage>& history;
   LogLines& log;
-  ShardIndex shards = 1;                           // between which sessions may move
-  std::optional<Revision> shared_revision = {};    // known to be on every shard; none: the node has one shard
-  ConnectionCounts* connections = nullptr;         // null: connections are not counted
-  access::LoginThrottle* logins = nullptr;         // null: failed logins are not limited
-  WorkBudget work = {};                            // of this step; when it is spent, sessions with more work take turns
+  ShardIndex shards = 1;                         // number of shards between which sessions may move
+  std::optional<Revision> shared_revision = {};  // applied on every shard; none if the node has one shard
+  ConnectionCounts* connections = nullptr;       // null: connections are not counted
+  access::LoginThrottle* logins = nullptr;       // null: failed logins are not limited
+  WorkBudget work = {};  // this step's budget; once it is spent, sessions with more work take turns
   Ring<UnfinishedCommit> unfinished_commits = {};  // the shard continues them in later steps
   Ring<EndedConsumers> ended_consumers = {};       // the shard frees them in later steps
   ProvisionalRoutes provisional = {};              // the shard routes them again
   std::vector<SessionRequest> backend_requests = {};
   std::vector<ClientEvent> events = {};
-  ClientCounts counts = {};                                   // of all sessions of the shard
-  std::shared_ptr<const std::string> client_properties = {};  // of the last client; most clients send equal ones
-  access::PrincipalPtr last_local_user = {};                  // likewise, so that the connections of a user share one
-  bool has_served_user = false;                               // see MethodContext::note_use(); the shard clears it
+  ClientCounts counts = {};  // traffic counters of all sessions of the shard
+  // The last client's, shared because most clients send equal ones.
+  std::shared_ptr<const std::string> client_properties = {};
+  access::PrincipalPtr last_local_user = {};  // cached, so that the connections of a user share one
+  bool has_served_user = false;               // see MethodContext::note_use(); the shard clears it
 
   // Buffers for one call, kept here to reuse their memory.
-  ByteBuffer properties = {};                         // of a message, if the broker changes them
+  ByteBuffer properties = {};                         // a message's properties, if the broker changes them
   RouteTargets route_targets = {};                    // targets of a publish whose route is not cached
   std::vector<ConfirmFrame> confirm_frames = {};      // confirms of one channel
   std::vector<ChannelNumber> flushing_channels = {};  // channels that a session flushes at the end of its step

@@ -1,4 +1,4 @@
-// Passes frames to the method handlers, channel by channel (docs/reference/conformance.md, 8.1).
+// Passes frames to the method handlers, channel by channel.
 #include <fmt/core.h>
 
 #include <cstring>

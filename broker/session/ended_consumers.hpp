@@ -8,13 +8,13 @@
 
 namespace warren::broker::session {
 
-// Their queues have been sent the cancellations. Invariant: `tags` names the elements of `consumers`, except
-// subscriptions to hidden partitions.
+// Consumers that wait to be freed; their queues were already sent the cancellations. Invariant: `tags` names the
+// elements of `consumers`, except subscriptions to hidden partitions.
 struct EndedConsumers {
   decltype(Channel::consumers) consumers;
   decltype(Channel::consumer_tags) tags;
 
-  // Returns whether none is left.
+  // Frees consumers until the budget is spent. Returns whether none is left.
   bool free_some(WorkBudget& work) {
     constexpr std::uint64_t kConsumerUnits = 50;
     for (; !tags.empty() && !work.spent(); tags.erase(tags.begin()), work.spend(kConsumerUnits))

@@ -228,7 +228,7 @@ Handshake::Result Handshake::conclude_login(SessionState& session, SessionContex
       login->credentials().user,
       fmt::format("{} login {}: {}", session.mechanism, is_busy ? "not checked" : "refused", result.reason), session,
       context);
-  // Clients try again after a closed socket, but many give up after a refusal.
+  // Clients retry after a closed socket, but many stop after a refusal.
   return is_busy ? Result{Progress::refused} : refusal_for(session);
 }
 

@@ -1,5 +1,4 @@
-// The connection handshake (docs/reference/conformance.md, 8.1): authenticates the client and negotiates the
-// connection's limits.
+// The connection handshake: authenticates the client and negotiates the connection's limits.
 #pragma once
 
 #include <cstdint>
@@ -16,31 +15,31 @@
 
 namespace warren::broker::session {
 
-// Stores what was negotiated in the state of the session.
+// Runs the handshake, and stores the negotiated values in the session's state.
 class Handshake {
  public:
   enum class Progress : std::uint8_t {
-    waiting,  // for the next method
+    waiting,  // waiting for the client's next method
     delayed,  // call on_delay_over() after LoginThrottle::kDelay_ms
     tuned,    // the limits are negotiated
     opened,   // the client may use the vhost
-    refused,  // no further input counts, and the socket is closed after a delay, which slows down password guessing
+    refused,  // input is ignored, and the socket is closed after a delay that slows down password guessing
   };
   struct Result {
     Progress progress = Progress::waiting;
     std::optional<amqp::ProtocolError> error = {};  // for connection.close
   };
 
-  // The client has sent a valid protocol header.
+  // Starts the handshake after the client has sent a valid protocol header.
   void start(SessionState& session, const SessionContext& context);
-  // Requires: !is_waiting().
+  // Handles the client's next method. Requires: !is_waiting().
   Result step(const amqp::Method& method, SessionState& session, SessionContext& context);
-  // Requires: the last progress was `delayed`.
+  // Continues after the login delay. Requires: the last progress was `delayed`.
   Result on_delay_over(SessionState& session, SessionContext& context);
-  // Ignores a reply that nothing waits for.
+  // Continues with a backend's reply. Ignores an unexpected reply.
   Result on_backend_reply(access::RequestId id, const access::BackendReply& reply, SessionState& session,
                           SessionContext& context);
-  // The handshake waits for its delay or for a backend, and so must further methods.
+  // Whether the handshake is waiting for its delay or for a backend, so that further methods must wait too.
   bool is_waiting() const { return stage_ == Stage::logging_in || stage_ == Stage::asking_for_vhost; }
   // Whether only connection.open is missing.
   bool is_opening() const { return stage_ == Stage::opening; }
@@ -58,11 +57,11 @@ class Handshake {
   Result on_start_ok(const amqp::ConnectionStartOk& method, SessionState& session, SessionContext& context);
   Result on_credentials(ReadCredentials credentials, SessionState& session, SessionContext& context);
   Result start_login(SessionState& session, SessionContext& context);
-  // Continues if the login has its result.
+  // Continues the handshake if the login has a result.
   Result conclude_login(SessionState& session, SessionContext& context);
   Result accept_user(access::PrincipalPtr user, SessionState& session, SessionContext& context);
   Result on_tune_ok(const amqp::ConnectionTuneOk& method, SessionState& session, SessionContext& context);
-  // `answer`: that of the user's backend, if it has been asked.
+  // Opens the vhost if the user may access it. `answer` is the verdict of the user's backend, if it was asked.
   Result open_vhost(std::string_view name, access::Verdict answer, SessionState& session, SessionContext& context);
 
   Stage stage_ = Stage::starting;

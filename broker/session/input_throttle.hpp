@@ -11,12 +11,13 @@
 
 namespace warren::broker::session {
 
-// The session keeps the input that it does not process, and its driver does not read the socket meanwhile.
+// Backpressure for one session. While it is paused, the session keeps its unprocessed input, and the driver does not
+// read the socket.
 class InputThrottle {
  public:
-  // No input is processed.
+  // Whether input processing is paused.
   bool is_paused() const { return is_paused_; }
-  // An alarm blocks the publishes of this connection, or it has long waited for credit.
+  // Whether the connection is blocked, by an alarm or by a long wait for credit.
   bool is_blocked() const { return is_blocked_; }
   // Why the connection is blocked now, in the words of connection.blocked. Requires: is_blocked().
   std::string_view blocked_reason() const { return alarm_reason_.empty() ? wait_reason_ : alarm_reason_; }
@@ -42,12 +43,12 @@ class InputThrottle {
            (session.deferred_bytes > limits::kDeferredBytesMax && !has_hung_up_);
   }
 
-  // Whether the input waits for an alarm or a failed disk, which may last for any time.
+  // Whether the input waits for an alarm or a failed disk, which may last indefinitely.
   bool waits_for_alarm(const SessionState& session, const SessionContext& context) const {
     return (holds_publish_ || holds_bodies_) && alarms_of(session, context) != kNoAlarm;
   }
-  // The client has closed its socket, so no more input can come than the socket buffers hold. From now on the input
-  // does not wait for credit or for the replies of queues.
+  // Called when the client has closed its socket, so no more input can come than the socket buffers hold. From now on
+  // the input does not wait for credit or for the replies of queues.
   void on_hang_up() { has_hung_up_ = true; }
 
   void pause() { is_paused_ = true; }
@@ -57,13 +58,13 @@ class InputThrottle {
     if (alarms_of(session, context) != kNoAlarm) block(session, context);
   }
   void resume() { is_paused_ = holds_publish_ = false; }
-  // Messages of this connection fill the window to another shard or node, or no longer do.
+  // Sets whether this connection's messages fill the flow-control window to another shard or node.
   void set_window_full(bool on, ConnectionState state) {
     is_window_full_ = on;
     is_wait_reported_ &= on;
     if (on && state == ConnectionState::running) is_paused_ = true;
   }
-  // The window has been full for a while: sends connection.blocked. `reason`: a short string.
+  // Sends connection.blocked because the window has been full for a while. `reason` must fit into a short string.
   void report_wait(std::string_view reason, ConnectionState state, SessionState& session) {
     if (state != ConnectionState::running) return;
     is_wait_reported_ = true;
@@ -71,7 +72,7 @@ class InputThrottle {
     if (!std::exchange(is_blocked_, true) && session.capabilities.connection_blocked)
       session.send(0, amqp::ConnectionBlocked{.reason = reason});
   }
-  // The rest of the messages that have begun must wait for memory, or no longer has to.
+  // Sets whether the rest of partly received messages must wait for memory.
   void hold_bodies(bool on) {
     holds_bodies_ = on;
     is_paused_ |= on;
@@ -85,7 +86,7 @@ class InputThrottle {
     }
     if (state == ConnectionState::running && waits_for_alarm(session, context)) block(session, context);
   }
-  // The connection closes with an error, so its publishes no longer matter.
+  // Lifts all blocks, because the connection is closing with an error and its publishes no longer matter.
   void on_close_sent() { is_blocked_ = holds_publish_ = holds_bodies_ = is_window_full_ = is_wait_reported_ = false; }
 
  private:

@@ -1,4 +1,4 @@
-// The SASL mechanisms with which AMQP clients send their credentials (docs/reference/conformance.md, 8.1).
+// The SASL mechanisms with which AMQP clients send their credentials.
 #pragma once
 
 #include <string>
@@ -14,17 +14,17 @@ namespace warren::broker::session {
 inline constexpr std::string_view kChallengeMechanism = "RABBIT-CR-DEMO";
 inline constexpr std::string_view kChallenge = "Please tell me your password";
 
-// The client's certificate names the user. No password is needed.
+// The mechanism in which the client's certificate names the user, so that no password is needed.
 inline constexpr std::string_view kCertificateMechanism = "EXTERNAL";
 
 // Whether this client may choose the mechanism.
 bool is_mechanism_offered(const SessionSettings& settings, std::string_view mechanism, const ClientAddress& client);
 
-// The error says to the operator why the client has sent no credentials that could be checked.
+// The client's credentials, or an error that tells the operator why they could not be read.
 using ReadCredentials = Result<access::Credentials, std::string>;
 
-// Reads the response in connection.start-ok. With kChallengeMechanism it is only the name, and
-// add_challenge_response() must follow. With kCertificateMechanism the name is empty if the certificate has none.
+// Reads the response in connection.start-ok. With kChallengeMechanism the response is only the user name, and
+// add_challenge_response() must follow. With kCertificateMechanism the name is empty if the certificate contains none.
 ReadCredentials read_credentials(std::string_view mechanism, std::string_view response, const ClientAddress& client,
                                  const SessionSettings& settings);
 // Reads the response in connection.secure-ok.

@@ -1,4 +1,4 @@
-// The memory that a session holds, and what it can give up during a memory alarm.
+// The memory that a session holds, and what it can release during a memory alarm.
 #include "broker/session/session.hpp"
 
 namespace warren::broker::session {

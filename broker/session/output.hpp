@@ -14,13 +14,13 @@ namespace warren::broker::session {
 
 // A part of a message body, which is sent between two parts of the copied bytes.
 struct BodySlice {
-  std::size_t offset = 0;  // is sent before bytes()[before]
+  std::size_t offset = 0;  // the slice is sent before the copied byte at this offset
   MessageRef message;
   std::uint32_t first = 0;
   std::uint32_t bytes = 0;
 };
 
-// Filled during one step, then taken by the driver. Keeps the order.
+// An ordered sequence of output bytes, which is filled during one step and then taken by the driver.
 class Output {
  public:
   Output() = default;
@@ -39,7 +39,7 @@ class Output {
   const ByteBuffer& bytes() const { return bytes_; }
   const std::vector<BodySlice>& slices() const { return slices_; }
 
-  // Requires: first + bytes is within the body.
+  // Appends a part of the message's body by reference. Requires: first + bytes is within the body.
   void append_body(const MessageRef& message, std::uint32_t first, std::uint32_t bytes) {
     slices_.push_back({bytes_.size(), message, first, bytes});
     slice_bytes_ += bytes;

@@ -33,51 +33,51 @@ class Session {
 
   // Processes bytes from the socket, and keeps those that it cannot process yet.
   void receive(std::string_view bytes, SessionContext& context);
-  // The socket has taken the last `bytes` bytes of the output.
+  // Called when the socket has accepted `bytes` more bytes of the output.
   void on_sent(std::size_t bytes, SessionContext& context);
-  // The socket was full and has taken a part of the output.
+  // Called when the socket was full and has accepted only a part of the output.
   void on_partial_send(const SessionContext& context);
-  // The socket is closed. True: methods that the client has sent still wait for a backend or for the end of a queue,
-  // so on_disconnect() must wait while is_finishing_methods().
+  // Called when the socket is closed. Returns true if methods from the client still wait for a backend or for a queue's
+  // deletion; on_disconnect() must then be postponed while is_finishing_methods().
   bool outlast_socket(SessionContext& context);
-  // The socket is closed: the session requeues unacked deliveries and deletes its exclusive queues. It may be destroyed
-  // afterwards.
+  // Called when the socket is closed. Requeues unacked deliveries and deletes the session's exclusive queues. The
+  // session may be destroyed afterwards.
   void on_disconnect(SessionContext& context);
-  // The client has closed its socket, which is not being read. The session processes the remaining input without
-  // waiting for credit, and then gets on_disconnect(). If an alarm blocks that input and the session has unacked
-  // deliveries, it drops the input and aborts.
+  // Called when the client has closed a socket that is not being read. The session processes the remaining input
+  // without waiting for credit, and then gets on_disconnect(). If an alarm blocks that input and the session has
+  // unacked deliveries, it drops the input and aborts.
   void on_hang_up(SessionContext& context);
   // Sends a heartbeat, unless there is other output. If the client's process has ended, its host answers with a reset;
   // its end of stream may be stuck behind input that the socket cannot take. The reset destroys that input.
   void probe_client();
   // Frees the buffers, cached routes and statistics histories that the session can work without.
   void drop_caches();
-  // Events of queues, and messages of the controller or another session. If the channel is gone, undeliverable messages
-  // return to their queue.
+  // These handle events from queues, and messages from the controller or another session. If the channel is gone,
+  // undeliverable messages return to their queue.
   void deliver(QueueEvent& event, SessionContext& context);
   void deliver(SessionMessage& message, SessionContext& context);
-  // Returns false if the channel of the publish has ended.
+  // Handles a publish that was routed again. Returns false if its channel has closed.
   bool deliver(const Rerouted& rerouted, SessionContext& context);
   void on_peer_change(const PeerChange& change, SessionContext& context);
-  // A reply to one of its SessionRequests.
+  // Handles the reply to one of this session's SessionRequests.
   void on_backend_reply(access::RequestId id, const access::BackendReply& reply, SessionContext& context);
   // Whether the user may no longer read the queue of a consumer. Asks no backend.
   bool has_forbidden_consumers(SessionContext& context);
-  // Ends the cached routes, and the consumers that are no longer allowed.
+  // Applies changed permissions: drops the cached routes, and cancels the consumers that are no longer allowed.
   void apply_new_rights(SessionContext& context);
-  // next_deadline() has passed.
+  // Runs the timers. Call it when next_deadline() has passed.
   void tick(SessionContext& context);
   // Call when alarms or the state of storage may have changed.
   void update_reading(SessionContext& context);
-  // Messages of this connection fill the window to another shard or node: no input is processed while `on`. Call
+  // Pauses input while `on`, because this connection's messages fill the window to another shard or node. Call
   // update_reading() afterwards.
   void pause_input(bool on) { throttle_.set_window_full(on, state_); }
-  // Sends connection.blocked with this short string, which holds until pause_input(false).
+  // Sends connection.blocked with this reason, a short string. The connection stays blocked until pause_input(false).
   void report_wait(std::string_view reason) { throttle_.report_wait(reason, state_, session_); }
-  // The connection has published to a queue whose disk has failed: it is blocked as by an alarm while `on`. Call
+  // Blocks the connection as an alarm would while `on`, because it has published to a queue whose disk has failed. Call
   // update_reading() afterwards.
   void wait_for_disk(bool on) { session_.waits_for_disk = on; }
-  // No input is processed while `on`, because incomplete_bytes() must not grow. end_step() must follow.
+  // Pauses input while `on`, because incomplete_bytes() must not grow. end_step() must follow.
   void hold_bodies(bool on) { throttle_.hold_bodies(on); }
   // Continues work that exceeded the budget. Call at most once per step, while wants_turn().
   void take_turn(SessionContext& context);
@@ -88,9 +88,9 @@ class Session {
                    amqp::ReplyCode code = amqp::ReplyCode::connection_forced);
   // Ends the connection at once, and drops its output.
   void abort() { wants_close_ = wants_abort_ = true; }
-  // The session is on this shard from now on. It continues its input at the end of the step.
+  // Called when the session has moved to this shard. It resumes its input at the end of the step.
   void on_moved(ShardIndex shard, SessionContext& context) { enter_shard(shard, session_, context); }
-  // The session leaves the shard that has these counts.
+  // Removes the session from the counts of the shard that it leaves.
   void uncount(ConnectionCounts& counts) { uncount_held_memory(session_, counts); }
   // Sends confirms and window updates. Call after each batch of inputs.
   void end_step(SessionContext& context);
@@ -98,17 +98,17 @@ class Session {
   // ---- state for the driver ----
 
   Output& output() { return session_.output; }
-  // The driver has taken the output.
+  // Called when the driver has taken the output.
   void on_output_taken(std::size_t bytes, const SessionContext& context);
-  // Input that the driver reads to here is not copied. Valid until the next input.
+  // A buffer into which the driver can read body bytes directly, to avoid a copy. Valid until the next input.
   std::span<char> body_space() const {
     return throttle_.is_paused() ? std::span<char>() : channels_.body_space(reader_);
   }
   bool wants_reading() const { return !throttle_.is_paused() && !wants_close_; }
   bool wants_close() const { return wants_close_; }
-  // Work that exceeded the budget is left.
+  // Whether work that exceeded the budget is left for take_turn().
   bool wants_turn() const { return wants_turn_; }
-  // Close the socket without waiting for the output, which the client does not read.
+  // Whether the driver must close the socket without waiting for the output to be sent.
   bool wants_abort() const { return wants_abort_; }
   Instant next_deadline() const { return std::min(timers_.next(), session_.poll_partitions_at); }
   const SessionState& session_state() const { return session_; }
@@ -135,11 +135,11 @@ class Session {
   // all channels.
   bool holds_resources() const;
   bool has_unacked_deliveries() const { return session_.unacked != 0; }
-  // An alarm blocks the publishes of this connection.
+  // Whether the connection's publishes are blocked, for example by an alarm.
   bool blocked() const { return throttle_.is_blocked(); }
-  // Requires: blocked().
+  // The reason given in connection.blocked. Requires: blocked().
   std::string_view blocked_reason() const { return throttle_.blocked_reason(); }
-  // Null: there is none with this number.
+  // Returns the channel with this number, or null.
   const Channel* channel(ChannelNumber number) const { return channels_.find(number); }
   // Calls visit(const Channel&) for each open channel, in no particular order.
   template <class Visit>
@@ -176,22 +176,22 @@ class Session {
   }
   bool read_header(std::string_view& bytes, SessionContext& context);
 
-  // A frame of the connection itself, or one that must not arrive now.
+  // Handles a frame for the connection itself, or one that is not valid in the current state.
   void on_connection_frame(const amqp::Frame& frame, SessionContext& context);
   void on_connection_method(const amqp::Frame& frame, SessionContext& context);
   void continue_handshake(const Handshake::Result& result, SessionContext& context);
 
-  // tokens: external_user.cpp
+  // ---- tokens (external_user.cpp) ----
   void take_backend_reply(access::RequestId id, const access::BackendReply& reply, SessionContext& context);
   void renew_token(std::string_view token, SessionContext& context);
   void finish_renewal(SessionContext& context);
   void on_token_ended(SessionContext& context);
-  // Methods of the connection must wait for the reply.
+  // Whether the connection's methods must wait for a login or a token renewal to finish.
   bool waits_for_login() const {
     return state_ == State::handshake ? handshake_.is_waiting() : running() && renewal_ != nullptr;
   }
 
-  // closing: closing.cpp
+  // ---- closing (closing.cpp) ----
   void fail_connection(amqp::ReplyCode code, std::string_view text, amqp::MethodId method, SessionContext& context);
   void fail_framing(std::string_view text, SessionContext& context);
   void discard_input(SessionContext& context, std::int64_t delay_ms);
@@ -201,7 +201,7 @@ class Session {
   void close_now(std::string_view reason, SessionContext& context, amqp::ReplyCode code);
   // Whether a channel is in ChannelWait::cluster.
   bool waits_for_cluster() const;
-  // See Channel::unplaced.
+  // Whether a channel has publishes that are in no queue yet; see Channel::unplaced.
   bool has_unplaced() const;
   void renew_close_deadline(const Now& now);
   void begin_close(SessionContext& context);
@@ -210,7 +210,7 @@ class Session {
   void close_channel(Channel& channel, SessionContext& context);
   void fail_with(const amqp::ProtocolError& error, SessionContext& context);
 
-  // channels: dispatch.cpp
+  // ---- channels (dispatch.cpp) ----
   ChannelLifecycle lifecycle(SessionContext& context) { return {session_, channels_, context}; }
   void on_channel_frame(const amqp::Frame& frame, SessionContext& context);
   void on_method(Channel& channel, std::string_view payload, SessionContext& context);

@@ -1,4 +1,4 @@
-// A login of a session's client: the first one, or the renewal of a token.
+// Authenticates a session's client, at its first login or when it renews a token.
 #pragma once
 
 #include <optional>
@@ -9,7 +9,7 @@
 
 namespace warren::broker::session {
 
-// Gives the requests of an access::Login to the driver, under ids that no other request of the session has.
+// Passes the requests of an access::Login to the driver, under ids that are unique within the session.
 class SessionLogin {
  public:
   SessionLogin(access::Credentials credentials, SessionState& session, const SessionContext& context)

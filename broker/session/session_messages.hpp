@@ -19,24 +19,24 @@ namespace warren::broker {
 // The loss of another node. All messages in transit between it and this node are lost.
 struct NodeLoss {
   NodeId node;        // none: no node was lost
-  bool ended = true;  // its process has ended; otherwise its queues may still exist and accept their consumers again
+  bool ended = true;  // the node's process has ended; otherwise its queues may still exist
 };
 
-// The controller's reply. The receiver's catalog already has the change.
+// The controller's reply. The receiver's catalog already contains the change.
 struct ProposalReply {
   ChannelRef channel;
   std::optional<ClientError> error;
-  bool changed = false;           // false without refusal: no change was necessary
-  Revision shared_revision = {};  // every shard of the node has applied it
+  bool changed = false;           // false without a refusal: no change was necessary
+  Revision shared_revision = {};  // every shard of the node has applied this revision
 };
 
-// The result of a DeleteOwnedQueue or a VetoDeletion. It goes to the queue's shard, whose catalog has the change, if
-// there was one.
+// The result of a DeleteOwnedQueue or a VetoDeletion. It goes to the queue's shard, whose catalog contains the change,
+// if there was one.
 struct DeletionResult {
   QueueRef queue;
   std::optional<ClientError> error;
-  // False: the controller has given up, but the command may still be applied. The final result follows when a majority
-  // has committed either the command or its withdrawal.
+  // False if the controller has stopped waiting, although the command may still be applied. The final result follows
+  // when a majority has committed either the command or its withdrawal.
   bool is_final = true;
 };
 
@@ -45,8 +45,8 @@ struct DirectReply {
   ChannelRef channel;
   std::uint64_t secret = 0;
   MessageRef message;
-  SessionRef publisher = {};  // waits while the window to the consumer is full; not sent to other nodes
-  VhostId vhost = {};         // of the publisher
+  SessionRef publisher = {};  // paused while the window to the consumer is full; not sent to other nodes
+  VhostId vhost = {};         // the publisher's vhost
 };
 
 // Asks whether a direct reply-to consumer still exists. Answered by ReplyConsumerStatus.
@@ -55,7 +55,7 @@ struct ReplyConsumerCheck {
   std::uint64_t secret = 0;
   SessionRef requester;
   ChannelRef requesting_channel;
-  VhostId vhost = {};  // of the requester
+  VhostId vhost = {};  // the requester's vhost
 };
 
 struct ReplyConsumerStatus {
@@ -65,7 +65,7 @@ struct ReplyConsumerStatus {
 
 // Only nodes of version 0.6.0 send this, to close a connection during their memory alarm. It is ignored.
 struct MemoryHolderNotice {
-  std::uint64_t bytes = 0;  // that the connection holds on that node
+  std::uint64_t bytes = 0;  // memory that the connection holds on that node
 };
 
 // A message that an exchange stores for later bindings. The controller's shard keeps it.
@@ -102,9 +102,9 @@ struct RouteAbandoned {
 struct MovesMissed {
   std::span<const OwnerChanged> moves;
 };
-// Queues have new epochs, which the catalog already has.
+// Queues have new epochs, which the catalog already contains.
 struct OwnersMoved {
-  std::span<const OwnerChanged> moves;  // those after which the former owner may forward publishes of this shard
+  std::span<const OwnerChanged> moves;  // the moves after which the former owner may forward this shard's publishes
 };
 // Queues may have more partitions, or fewer in use.
 struct PartitionsUpdated {};

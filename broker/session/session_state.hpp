@@ -24,7 +24,7 @@ namespace warren::broker::session {
 
 // A verified certificate of a client. Names are in the order of RFC 4514: "CN=client,O=company".
 struct ClientCertificate {
-  std::string user;  // for the mechanism EXTERNAL; empty: the certificate has no such name
+  std::string user;  // the user name for EXTERNAL; empty if the certificate contains none
   std::string subject;
   std::string issuer;
   std::string validity;  // "2026-01-01T00:00:00Z - 2027-01-01T00:00:00Z"
@@ -39,8 +39,8 @@ struct ClientTls {
   std::optional<ClientCertificate> certificate;
 };
 
-// The purpose of a lasting connection from the module `shovel` of this process. It logs in like an internal one, but is
-// listed, limited and blocked like a client's.
+// The purpose of a long-lived connection from this process's `shovel` module. It authenticates like an internal
+// connection, but is listed, limited and blocked like a client's.
 enum class LinkRole : std::uint8_t {
   none,
   shovel,
@@ -59,14 +59,15 @@ struct ClientAddress {
   std::string address;                        // the client's, without the port
   std::shared_ptr<const ClientTls> tls = {};  // null: the connection is in plain text
   bool internal = false;                      // the connection comes from this process, for one operation
-  NodeId queue_owner = {};  // of the queues that an internal connection declares; none: their locator decides
+  NodeId queue_owner = {};  // owner of the queues that an internal connection declares; none: use their locator
   LinkRole link = LinkRole::none;
-  // For an internal connection or a link: who has logged in elsewhere. The credentials that it sends do not count.
+  // For an internal connection or a link: the user who was authenticated elsewhere. The credentials that the connection
+  // sends are ignored.
   access::PrincipalPtr user = {};
-  bool is_health_check = false;  // of an internal connection
+  bool is_health_check = false;  // only for an internal connection
   bool is_relayed = false;       // see access::Credentials, and kRelayedProperty
 
-  // A migration must not take the places of the clients for which it runs.
+  // False for a migration, which must not use up the connection limits of the clients that it serves.
   bool counts_towards_limits() const { return link != LinkRole::migration; }
 };
 
@@ -88,15 +89,15 @@ enum class ConnectionState : std::uint8_t {
   discarding_input,   // input is ignored; the socket is closed at the deadline
 };
 
-// Exists from the first access of a user with remote permissions on.
+// Authorization state of a user with remote permissions. Allocated at the first access.
 struct RemoteAccess {
   struct OpenQuestion {
     access::Question question;
-    ChannelRef channel;  // that waits for the answer; none: the question refreshes a grant
+    ChannelRef channel;  // the channel that waits; none if the question refreshes a grant
   };
 
   access::RememberedGrants grants;
-  // A channel has one at most, and so has a grant within its time for a retry.
+  // The unanswered questions: at most one per channel, and one per grant within its retry interval.
   std::map<access::RequestId, OpenQuestion> open;
 };
 
@@ -105,14 +106,14 @@ struct SessionState {
   ClientAddress client;
   std::string provided_name;                             // connection_name of the client properties
   std::shared_ptr<const std::string> client_properties;  // an amqp::Table without its length; null before start-ok
-  access::Rights rights;                                 // of the user in the vhost; changed by set_user()
+  access::Rights rights;                                 // the user's rights in the vhost; changed by set_user()
   std::unique_ptr<RemoteAccess> remote_access;
   access::RequestId last_request_id = 0;
-  std::string mechanism;  // of the user's login
+  std::string mechanism;  // the SASL mechanism of the login
   bool impersonator = false;
-  bool is_user = true;  // false for the broker's own work, which does not decide a split brain: links and health checks
+  bool is_user = true;  // false for links and health checks, whose activity does not decide a split brain
   bool owns_exclusive_queues = false;
-  bool may_move = true;  // to another shard; see shard_choice.hpp
+  bool may_move = true;  // the session may move to another shard; see shard_choice.hpp
   VhostId vhost;
   std::string vhost_name;
   ClientCapabilities capabilities;
@@ -121,7 +122,7 @@ struct SessionState {
   std::uint16_t heartbeat_s = 0;
 
   Output output;
-  std::size_t reply_bytes = 0;   // direct replies, less all output sent since; so other output never counts
+  std::size_t reply_bytes = 0;   // bytes of direct replies, minus all output sent since
   std::size_t unsent_bytes = 0;  // taken by the driver and not yet by the socket
 
   WallMs connected_at_ms = 0;
@@ -129,18 +130,19 @@ struct SessionState {
   std::shared_ptr<VhostTraffic> vhost_traffic;  // null until the client opens the vhost
 
   std::optional<ShardIndex> wanted_shard;            // input is paused until the session has moved
-  std::uint32_t channels_opened = 0;                 // the serial number of the last one
+  std::uint32_t channels_opened = 0;                 // serial number of the last channel
   std::uint32_t consumers_opened = 0;                // last consumer id
-  std::uint32_t shortest_ack_limit_ms = UINT32_MAX;  // of all consumers so far that have had their own limit
+  std::uint32_t shortest_ack_limit_ms = UINT32_MAX;  // shortest x-consumer-timeout of any consumer so far
   Instant poll_partitions_at = kNever;               // when methods that wait for a partition run again
-  // Consumers of partitioned queues, each times the partitions of its queue. Null: there has never been one.
+  // The number of subscriptions to partitions: one per partition for each consumer of a partitioned queue. Null before
+  // the first one.
   std::shared_ptr<std::size_t> partition_subscriptions;
   std::uint32_t counted_channels = 0;     // as last reported by count_channels()
-  std::size_t counted_channel_bytes = 0;  // likewise; includes their consumers
+  std::size_t counted_channel_bytes = 0;  // also from count_channels(); includes consumers
   std::size_t counted_unacked_bytes = 0;  // as last reported by count_held_memory()
-  std::size_t counted_output_bytes = 0;   // likewise
+  std::size_t counted_output_bytes = 0;   // as last reported by count_held_memory()
   std::size_t consumer_bytes = 0;         // the sum of Channel::consumer_bytes
-  std::size_t unacked = 0;                // deliveries of all channels
+  std::size_t unacked = 0;                // unacked deliveries of all channels
   bool is_over_limit = false;             // the error that is about to close the connection is due to a limit
   bool has_lost_socket = false;           // see Session::outlast_socket(); it must take no further messages
   bool is_closed_by_broker = false;       // see Session::force_close(); no method waits for the cluster any more
@@ -150,13 +152,13 @@ struct SessionState {
       unflushed_channels;  // channels with confirms or window updates to send at the end of the step
   std::vector<ChannelRef> unfinished_channels;  // channels that continue in the session's next turn
 
-  // Both are empty before the login; see access::Principal.
+  // The user's display name and account (see access::Principal). Both are empty before the login.
   std::string_view user() const { return rights.user() == nullptr ? std::string_view() : rights.user()->name(); }
   std::string_view account() const { return rights.user() == nullptr ? std::string_view() : rights.user()->account(); }
 
-  // Requires: a user that the session has already has the same account.
+  // Sets the authenticated user. Requires: if the session already has a user, the new one has the same account.
   void set_user(access::PrincipalPtr principal, const Catalog& catalog) {
-    // A user who can give that tag forwards messages without it.
+    // A link of a user who could grant the impersonator tag may forward messages without that tag.
     const bool forwards =
         client.link != LinkRole::none && (principal->is_operator() || principal->has_tag(catalog, "administrator"));
     impersonator = forwards || principal->has_tag(catalog, "impersonator");
@@ -176,7 +178,7 @@ struct SessionState {
   }
 
   std::size_t pending_output_bytes() const { return output.size() + unsent_bytes; }
-  // An upper bound for the direct replies among them, which no window limits.
+  // An upper bound of the direct replies in the pending output, which no window limits.
   std::size_t unread_reply_bytes() const { return std::min(reply_bytes, pending_output_bytes()); }
 
   // Maximum body bytes per frame.

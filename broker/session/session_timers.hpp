@@ -20,11 +20,11 @@ class SessionTimers {
 
   explicit SessionTimers(Instant deadline) : deadline_ms_(deadline) {}
 
-  // Until then the handshake must be complete, or the socket closed.
+  // Sets the time by which the handshake must be complete, or the socket closed.
   void set_deadline(Instant deadline) { deadline_ms_ = deadline; }
 
   void delay_login(Instant until) { login_ms_ = until; }
-  // True once after the delay.
+  // Returns true once, when the login delay has passed.
   bool take_login_due(Instant now) {
     if (login_ms_ > now) return false;
     login_ms_ = kNever;
@@ -32,14 +32,14 @@ class SessionTimers {
   }
 
   void end_token_at(Instant end) { token_ms_ = end; }
-  // True once after that time.
+  // Returns true once, when the token has expired.
   bool take_token_ended(Instant now) {
     if (token_ms_ > now) return false;
     token_ms_ = kNever;
     return true;
   }
 
-  // 0: no heartbeats.
+  // Starts the heartbeat timers. An interval of 0 disables heartbeats.
   void start_heartbeats(std::uint16_t interval_s, Instant now) {
     heartbeat_ms_ = interval_s * kSecond_ms;
     if (heartbeat_ms_ == 0) return;
@@ -49,11 +49,11 @@ class SessionTimers {
   void stop_heartbeats() { send_heartbeat_ms_ = check_heartbeat_ms_ = kNever; }
 
   void on_input() { received_since_check_ = true; }
-  // The driver has taken output.
+  // Called when the driver has taken output.
   void on_output(Instant now) {
     if (heartbeat_ms_ != 0) send_heartbeat_ms_ = now + heartbeat_ms_ / 2;
   }
-  // The client must read some output within this time; 0: no limit.
+  // Requires the client to read some output within `timeout_ms`; 0 means no limit.
   void expect_read(Instant now, Instant timeout_ms) { unread_output_ms_ = timeout_ms == 0 ? kNever : now + timeout_ms; }
   void on_all_read() { unread_output_ms_ = kNever; }
 
@@ -61,7 +61,8 @@ class SessionTimers {
     return std::min({deadline_ms_, login_ms_, token_ms_, send_heartbeat_ms_, check_heartbeat_ms_, check_unacked_ms_,
                      unread_output_ms_});
   }
-  // The first of these that makes the session end. `paused`: the connection is not read, so heartbeats may be missing.
+  // Returns the first expired timer that ends the session. `paused`: the socket is not being read, so missing
+  // heartbeats do not count.
   Expired check(Instant now, bool paused);
   // Whether a heartbeat must be sent, unless there is other output.
   bool take_heartbeat_due(Instant now) {
@@ -69,13 +70,13 @@ class SessionTimers {
     on_output(now);
     return true;
   }
-  // Plans the next check for overdue unacked deliveries. A policy may set a limit even if the node has none, which is
-  // 0.
+  // Schedules the next check for overdue unacked deliveries. `consumer_timeout_ms` is 0 if the node sets no limit, but
+  // a policy may still set one.
   void plan_unacked_check(Instant now, Instant consumer_timeout_ms) {
     const Instant often_ms = consumer_timeout_ms == 0 ? kUnackedCheck_ms : consumer_timeout_ms / 2 + 1;
     check_unacked_ms_ = now + std::min(kUnackedCheck_ms, often_ms);
   }
-  // Advances the next check, if necessary, for a consumer with its own limit.
+  // Brings the next check forward, if necessary, for a consumer with its own limit.
   void check_unacked_within(Instant now, Instant ack_limit_ms) {
     check_unacked_ms_ = std::min(check_unacked_ms_, now + std::max(kSecond_ms, ack_limit_ms / 2));
   }

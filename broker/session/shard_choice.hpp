@@ -7,12 +7,12 @@
 
 namespace warren::broker::session {
 
-// Looks at a frame before it is processed. The first basic.publish, consume or get clears `may_move`, because queues
+// Inspects a frame before it is processed. The first basic.publish, consume or get clears `may_move`, because queues
 // then know the session's address. Sets `wanted_shard` and returns true if the queues of that method are on one other
 // shard of this node, and nothing refers to the session yet. Requires: session.may_move.
 bool choose_shard(const amqp::Frame& frame, SessionState& session, Channels& channels, SessionContext& context);
 
-// Replaces all that the session has of its former shard. The caller counts the connection.
+// Replaces all the session's references to its former shard. The caller counts the connection.
 void enter_shard(ShardIndex shard, SessionState& session, SessionContext& context);
 
 }  // namespace warren::broker::session

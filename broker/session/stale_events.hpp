@@ -6,7 +6,8 @@
 
 namespace warren::broker::session {
 
-// Whether the queue has a newer epoch. Its current owner has the messages, and sessions repeat their pending requests.
+// Whether the queue has a newer epoch. Its current owner holds the messages, and sessions repeat their pending
+// requests.
 bool is_stale(const QueueRef& queue, const Catalog& catalog);
 // Whether the event belongs to an older epoch. Always false for deliveries, which on_delivery() checks, and for
 // confirms.

@@ -27,8 +27,8 @@ MirrorSpec spec_for(const ReplicatedCatalog& catalog, const QueueRecord& queue) 
   return catalog.has_mirror_policy(queue) ? mirror_spec(catalog, catalog.policy_of(queue)) : MirrorSpec{};
 }
 
-// Makes the oldest in-sync mirror the owner. Without one, `allow_unsynced` selects the oldest mirror, and so gives up
-// the messages that it lacks. Otherwise the owner stays although it is down, and the queue waits for it.
+// Makes the oldest in-sync mirror the owner. Without one, `allow_unsynced` selects the oldest mirror, and so loses the
+// messages that it lacks. Otherwise the owner stays although it is down, and the queue waits for it.
 void elect_owner(QueueAssignment& assignment, bool allow_unsynced) {
   auto next_owner =
       std::ranges::find_if(assignment.mirrors, [&](NodeId node) { return contains(assignment.in_sync, node); });
@@ -65,7 +65,7 @@ NodeId successor_of_leaving_owner(const ReplicatedCatalog& catalog, const QueueD
 }
 
 // Ends the move of a classic queue if its destination has been dropped, or has arrived. In the second case the source
-// loses its copy.
+// loses its replica.
 void settle_move(const ReplicatedCatalog& catalog, QueueAssignment& assignment) {
   QueueMove& move = assignment.move;
   const auto has_replica = [&](NodeId node) { return node == assignment.owner || contains(assignment.mirrors, node); };
@@ -73,7 +73,8 @@ void settle_move(const ReplicatedCatalog& catalog, QueueAssignment& assignment) 
   if (!has_replica(move.from)) move.from = {};
   if (!move.to) return;
   if (move.to == assignment.owner) {
-    // The destination may be a candidate, whose election needs the other copy. The source is in sync when that is over.
+    // The destination may be a candidate, whose election needs the other replica. The source is in sync when that is
+    // over.
     const bool may_be_needed = move.from && !contains(assignment.in_sync, move.from) &&
                                catalog.node(move.from)->health != NodeHealth::failed_disk;
     if (may_be_needed) return;
@@ -83,8 +84,8 @@ void settle_move(const ReplicatedCatalog& catalog, QueueAssignment& assignment) 
   drop(assignment, std::exchange(move, {}).from);
 }
 
-// The catalog sees no messages, so it cannot know whether a node that loses its place has the last copy of one. A
-// member needs no such care: it leaves only when its owner proposes that.
+// The catalog sees no messages, so it cannot know whether a node that loses its place holds the last copy of a message.
+// A member needs no such care: it leaves only when its owner proposes that.
 RetainedReplicas retained_after(const ReplicatedCatalog& catalog, const QueueDefinition& queue,
                                 const QueueAssignment& next) {
   RetainedReplicas replicas = *queue.retained;
@@ -244,12 +245,12 @@ void ReplicatedCatalog::Assigner::bump_epoch(QueueRecord& queue, NodeId to) {
 
 void ReplicatedCatalog::Assigner::concede(QueueRecord& queue, NodeId to) {
   const NodeId from = queue.definition.owner;
-  // The best copy of a classic queue may be that of a former mirror. Unless that is retained, it is kept only while the
-  // queue has mirrors.
+  // The best replica of a classic queue may be that of a former mirror. Unless that is retained, it is kept only while
+  // the queue has mirrors.
   const bool is_mirror = queue.definition.mirrored_by(to);
   const bool is_kept = queue.definition.retained->has(to) || !queue.definition.mirrors.empty();
   const bool may_have_replica = is_mirror || (!queue.definition.has_members() && is_kept);
-  // The winner may have dropped its copy since its answer, even if it is a mirror again by now.
+  // The winner may have dropped its replica since its answer, even if it is a mirror again by now.
   const bool is_outdated = queue.definition.unmirrored_epoch == queue.definition.ref.epoch;
   if (!may_have_replica || is_outdated || contains(queue.definition.group->joining, to) || !catalog_.node_running(to) ||
       catalog_.node(to)->leaving != NodeExit::none)
@@ -259,8 +260,8 @@ void ReplicatedCatalog::Assigner::concede(QueueRecord& queue, NodeId to) {
   std::erase(roles.assignment.in_sync, from);
   // The mirrors of a classic queue were in sync with an owner that has lacked messages, so they may lack them too.
   if (!queue.definition.has_members()) roles.assignment.in_sync.clear();
-  // The winner was no mirror, so the former owner makes one mirror too many, and reassign() drops the last. The next
-  // election may need the copy of the former owner, so that moves to the front.
+  // The winner was not a mirror, so the former owner makes one mirror too many, and reassign() drops the last. The next
+  // election may need the replica of the former owner, so that moves to the front.
   if (!is_mirror) std::ranges::rotate(roles.assignment.mirrors, roles.assignment.mirrors.end() - 1);
   // The candidate may have gone down since it has conceded.
   if (!queue.definition.has_members())
@@ -343,7 +344,7 @@ void ReplicatedCatalog::Assigner::remove_node(QueueRecord& queue, NodeId node, N
   }
   QueueAssignment assignment = assignment_of(queue.definition);
   drop(assignment, node);
-  // The unfinished copy of a move must not take over. The policy accepts a loss only in favour of its own mirrors.
+  // The unfinished replica of a move must not take over. The policy accepts a loss only in favour of its own mirrors.
   const QueueMove move = assignment.move;
   if (assignment.owner == node && move.from && !contains(assignment.in_sync, move.to) && reason != NodeExit::removal) {
     if (move.to != node) drop(assignment, move.to);
@@ -351,7 +352,7 @@ void ReplicatedCatalog::Assigner::remove_node(QueueRecord& queue, NodeId node, N
   }
   if (assignment.owner == node) elect_owner(assignment, may_elect_unsynced(queue, reason));
   const MirrorSpec spec = spec_for(catalog_, queue);
-  // Only this mode has spare nodes, of which one replaces the lost copy.
+  // Only this mode has spare nodes, of which one replaces the lost replica.
   if (spec.mode == MirrorSpec::Mode::exactly)
     assignment = preferred_assignment(catalog_, queue.definition, spec, assignment);
   apply(queue, std::move(assignment));
@@ -397,7 +398,7 @@ void ReplicatedCatalog::Assigner::bump_epochs(NodeId node) {
   for (QueueRecord* queue : queues(owned)) {
     bump_epoch(*queue, node);
     QueueAssignment assignment = assignment_of(queue->definition);
-    // Each copy must be compared with that of the new process before it counts again.
+    // Each replica must be compared with that of the new process before it counts again.
     assignment.in_sync.clear();
     apply(*queue, std::move(assignment));
   }
@@ -410,9 +411,9 @@ void ReplicatedCatalog::Assigner::fork_epochs(bool is_by_operator) {
   for (QueueRecord* queue : queues(mirrored)) {
     QueueDefinition& definition = queue->definition;
     // If both sides serve the queue, each may deliver the same messages, which must then be flagged as redelivered.
-    // That holds even for a queue without mirrors: the other side may not know that its copy has been removed. A queue
-    // with members is suspended instead, unless an operator has forced the recovery, or the other side may not know of
-    // its conversion and still serve it as a classic queue.
+    // That holds even for a queue without mirrors: the other side may not know that its replica has been removed. A
+    // queue with members is suspended instead, unless an operator has forced the recovery, or the other side may not
+    // know of its conversion and still serve it as a classic queue.
     const bool serves_on_both_sides = !definition.has_members() || definition.group->is_converted || is_by_operator;
     if (serves_on_both_sides) definition.history.edit().last_split_epoch = definition.ref.epoch;
     previous_release::record_fork(definition, catalog_.counters_);

@@ -12,7 +12,7 @@ namespace warren::broker {
 // Runs inside a catalog command, and lives for that one command. Every node applies the command and must compute the
 // same result, so the choices depend only on the replicated catalog, never on which peers this node reaches.
 //
-// Invariant: the owner and the in-sync mirrors of a classic queue have every confirmed message. The catalog sees no
+// Invariant: the owner and the in-sync mirrors of a classic queue hold every confirmed message. The catalog sees no
 // messages, so it may shrink the in-sync set by itself, but only the owner can know that a mirror may join it. The
 // exception is a new queue, which has no messages yet. MemberCommands decides for queues with members.
 class ReplicatedCatalog::Assigner {
@@ -23,44 +23,44 @@ class ReplicatedCatalog::Assigner {
   void assign_new(QueueDefinition& definition, const EffectivePolicy* policy) const;
   // Assigns the queue according to its current policy.
   void reassign(QueueRecord& queue);
-  // Leaves the queues of the vhost from this id on to later ReassignMirrors commands, so that one command does not take
+  // Defers the vhost's queues from id `from` on to later ReassignMirrors commands, so that one command does not take
   // too long.
   void reassign_later(VhostDefinition& vhost, QueueId from);
   // Sets owner, mirrors, in-sync set and move, and reports the changes. A new owner begins a new epoch. The move of a
   // classic queue ends here if it is complete or impossible.
   void apply(QueueRecord& queue, QueueAssignment assignment);
-  // Sets the retained copies, without those on nodes that have been removed, and reports the change.
+  // Sets the retained replicas, except those on removed nodes, and reports the change.
   void set_retained(QueueRecord& queue, RetainedReplicas replicas);
-  // The owner has found a better copy than its own on this node, which becomes the owner (docs/internals/election.md).
-  // If that node cannot take over any more, the owner gets a new epoch instead, and so holds another election.
+  // Makes node `to` the owner, because the current owner has found a better replica there (docs/internals/election.md).
+  // If that node can no longer take over, the current owner gets a new epoch instead, and holds another election.
   void concede(QueueRecord& queue, NodeId to);
-  // Begins a new epoch with this owner, which may be the present one.
+  // Begins a new epoch with this owner, which may be the current one.
   void bump_epoch(QueueRecord& queue, NodeId to);
 
-  // Removes the node from the mirrors. An in-sync mirror takes over the queues that it owns. Requires: the node is no
-  // longer marked as running.
+  // Removes the node from the mirrors. An in-sync mirror takes over the queues that the node owns. Requires: the node
+  // is no longer marked as running.
   void remove_node(NodeId node, NodeExit reason);
-  // Does the same for one queue.
+  // Like the overload above, for one queue.
   void remove_node(QueueRecord& queue, NodeId node, NodeExit reason);
-  // Does the same for as many queues as one command may change, and returns true. Returns false without any change if
-  // the rest is small enough for remove_node(). Requires: the node is leaving, or not running.
+  // Like remove_node(), for as many queues as one command may change, and returns true. Returns false without any
+  // change if the rest is small enough for remove_node(). Requires: the node is leaving, or not running.
   bool remove_node_from_some(NodeId node, NodeExit reason);
   // The node is being removed, so queues no longer count on the replicas that it has retained. Updates as many queues
   // as one command may change, and returns true. Returns false without any change if the rest is small enough for
   // remove_node(), or if the cluster lacks kGradualRemovals. Requires: the node is not running.
   bool release_some_replicas(NodeId node);
   // A forced recovery is about to mark these nodes as down, one after another. None of them may take over a queue from
-  // another one meanwhile: if they continue on their own side of a netsplit, only the real owner is sure to have all
+  // another one meanwhile: if they continue on their own side of a netsplit, only the real owner is sure to hold all
   // messages of its epoch. So they first stop being mirrors of each other's classic queues.
   void remove_mirrors(const std::vector<NodeId>& nodes);
-  // The node's disk has failed. For as many queues as one command may change, it leaves the in-sync set, and gives the
-  // ownership to a healthy in-sync mirror. It keeps its copies.
+  // Handles a failed disk: removes the node from the in-sync sets, and passes its queues to healthy in-sync mirrors,
+  // for as many queues as one command may change. The node keeps its replicas.
   void relieve_of_some_queues(NodeId node);
-  // Returns at most `count` of the queues that this would change.
+  // Returns at most `count` of the queues that relieve_of_some_queues() would change.
   static std::vector<QueueRecord*> queues_to_relieve_of(const ReplicatedCatalog& catalog, NodeId node,
                                                         std::size_t count);
-  // Begins new epochs for the mirrored queues of the node, because another process of it owns them now. That process
-  // may have lost the last messages of the former one, and must not give their positions to new messages.
+  // Begins new epochs for the node's mirrored queues after the node has restarted. The new process may have lost the
+  // last messages of the previous one, and must not reuse their positions.
   void bump_epochs(NodeId node);
   // Begins new epochs for all mirrored queues after a forced recovery, so that their positions show under which
   // generation each message was accepted (docs/internals/two-node-split.md). Their owners stay.
@@ -69,7 +69,7 @@ class ReplicatedCatalog::Assigner {
   // follows in later ones.
   void add_node(NodeId node);
 
-  // Returns the assignment that the policy wants in the end. Its owner may differ from the present one, which then has
+  // Returns the assignment that the policy wants in the end. Its owner may differ from the current one, which then has
   // to transfer the queue first.
   static QueueAssignment preferred_assignment(const ReplicatedCatalog& catalog, const QueueDefinition& queue,
                                               const MirrorSpec& spec, const QueueAssignment& current);

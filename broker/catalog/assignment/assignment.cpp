@@ -27,8 +27,8 @@ void add_missing(Nodes& nodes, std::span<const NodeId> more) {
     if (!contains(nodes, node)) nodes.push_back(node);
 }
 
-// Chooses `count` mirrors for `ha-mode: exactly`. A mirror that is dropped loses its copy, and a new one must catch up.
-// So in-sync mirrors come first, then the other present ones from the oldest on, and only then new nodes.
+// Chooses `count` mirrors for `ha-mode: exactly`. A mirror that is dropped loses its replica, and a new one must catch
+// up. So in-sync mirrors come first, then the other existing ones from the oldest on, and only then new nodes.
 Nodes exactly(std::size_t count, const QueueAssignment& current, std::span<const NodeId> running) {
   Nodes best = intersection(current.mirrors, current.in_sync);
   add_missing(best, current.mirrors);

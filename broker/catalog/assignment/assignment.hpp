@@ -16,11 +16,11 @@ namespace warren::broker {
 struct MirrorSpec {
   enum class Mode : std::uint8_t { none, all, exactly, nodes };
   Mode mode = Mode::none;
-  std::size_t count = 1;      // for exactly: number of copies, the owner's included; at least one
+  std::size_t count = 1;      // for exactly: number of replicas, including the owner; at least one
   std::vector<NodeId> nodes;  // for nodes: in the order of the policy, the owner included
 };
 
-// The nodes that have a copy of one queue.
+// The nodes that hold a replica of one queue.
 struct QueueAssignment {
   NodeId owner;
   std::vector<NodeId> mirrors = {};  // oldest first
@@ -34,10 +34,10 @@ struct QueueAssignment {
 // queues, which spreads mirrors over the cluster.
 std::vector<NodeId> preferred_order(QueueId queue, std::vector<NodeId> nodes);
 
-// Selects owner and mirrors. Existing mirrors stay before new ones, and in-sync mirrors that stay remain in sync. The
-// owner changes only if the policy does not name it and an in-sync mirror can take over. `running`: the nodes that can
-// be mirrors, in order of preference. The result has no move. Requires: the queue is not exclusive, because exclusive
-// queues have no mirrors.
+// Selects owner and mirrors. Existing mirrors are preferred to new ones, and in-sync mirrors that stay remain in sync.
+// The owner changes only if the policy does not name it and an in-sync mirror can take over. `running`: the nodes that
+// can be mirrors, in order of preference. The result has no move. Requires: the queue is not exclusive, because
+// exclusive queues have no mirrors.
 QueueAssignment assign_queue(const MirrorSpec& spec, const QueueAssignment& current, std::span<const NodeId> running);
 
 }  // namespace warren::broker

@@ -3,7 +3,7 @@
 // The position of a message is derived from its epoch, and must name that message for ever. But two nodes may both
 // force a recovery from the same log, and then assign epochs without knowing of each other. If both took the next
 // number, two different messages would get one position. So each generation uses only the epochs of its own *offset*:
-// the first one 1, 67, 133, and one that node 2 has founded 3, 69, 135.
+// the first generation uses 1, 67, 133, and a generation founded by node 2 uses 3, 69, 135.
 #pragma once
 
 #include <cstdint>
@@ -19,7 +19,7 @@ inline constexpr Epoch kFirstEpoch{1};
 
 // A log assigns every kEpochStride-th epoch, starting at its offset. Offset 0 belongs to the log that the cluster began
 // with, and one offset to each member for the generations that it founds. The last one is for a member that founds a
-// generation from its own: other nodes may continue that one, so it cannot keep its offset.
+// generation from one that it founded itself: other nodes may continue the older one, so the offset must change.
 inline constexpr std::uint64_t kEpochStride = limits::kNodesMax + 2;
 
 constexpr std::uint64_t epoch_offset_of(NodeId founder) { return 1 + (founder.value - 1) % limits::kNodesMax; }

@@ -1,4 +1,4 @@
-// Checks what definitions.hpp says about the owners, mirrors, members and partitions of queues.
+// Checks the invariants that definitions.hpp states for the owners, mirrors, members and partitions of queues.
 #pragma once
 
 namespace warren::broker {

@@ -46,10 +46,10 @@ std::string_view lost_protection(const ReplicatedCatalog& catalog, const QueueDe
   return drops_head && before.overflow != Overflow::drop_head ? "overflow" : "";
 }
 
-// Whether the owner of a classic queue may be a candidate that still waits for a better copy. A conversion would make
-// it the only member, which wins at once. The catalog does not see elections, but a restart empties the in-sync set,
-// and only a winner fills it again. Without any mirror, the better copy can only be a retained one, or on a node that
-// is down.
+// Whether the owner of a classic queue may be a candidate that still waits for a better replica. A conversion would
+// make it the only member, which wins at once. The catalog does not see elections, but a restart empties the in-sync
+// set, and only a winner fills it again. Without any mirror, the better replica can only be a retained one, or on a
+// node that is down.
 bool may_await_better_replica(const ReplicatedCatalog& catalog, const QueueDefinition& queue) {
   if (queue.has_members() || queue.ref.epoch == kFirstEpoch || !queue.in_sync.empty()) return false;
   bool is_any_down = false;
@@ -112,7 +112,7 @@ CheckError ReplicatedCatalog::MemberCommands::execute(const SetMember& command) 
   MemberRoles roles(definition);
   const NodeId node = command.node;
   if (command.joins_again) {
-    // The node's copy is not to be relied on: it stops counting, and must be admitted like a new member.
+    // The node's replica cannot be trusted: it stops counting, and must be admitted like a new member.
     if (!definition.mirrored_by(node) || contains(roles.group.joining, node)) return {};
     roles.forget(node);
     roles.invite(node);
@@ -255,8 +255,8 @@ void ReplicatedCatalog::MemberCommands::readmit(NodeId node, const std::vector<Q
     if (queue == nullptr) continue;  // that of an auto-delete exchange
     MemberRoles roles(queue->definition);
     roles.assignment.mirrors.push_back(node);
-    // With one other copy, that one has all that is left. Then the new node counts at once, so that messages are not
-    // confirmed on a single disk.
+    // If there is only one other replica, it holds all that is left. Then the new node counts at once, so that messages
+    // are not confirmed on a single disk.
     if (roles.assignment.mirrors.size() > 1) roles.group.joining.push_back(node);
     apply(*queue, std::move(roles));
   }

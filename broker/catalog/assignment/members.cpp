@@ -170,7 +170,7 @@ NodeId MemberRoles::choose_candidate(const ReplicatedCatalog& catalog) const {
   std::vector<NodeId> running = assignment.mirrors;
   std::erase_if(running, [&](NodeId node) { return contains(group.joining, node) || !runs(node); });
   // No member is in sync, so each may be behind. Without a running majority none of them can win, and as a candidate it
-  // would only show clients its outdated copy.
+  // would only show clients its outdated replica.
   const std::size_t seats = 1 + assignment.mirrors.size() - group.joining.size() + group.vacant_seats;
   if (2 * running.size() <= seats) return {};
   const NodeId good = first_node(running, is_good);
@@ -186,9 +186,9 @@ void MemberRoles::forget(NodeId node) {
     std::erase(*nodes, node);
   if (assignment.move.to == node) assignment.move = {};
   if (assignment.move.from == node) assignment.move.from = {};
-  // At least one copy must stay: if all that are left were to leave, the owner does not.
+  // At least one replica must stay: if all remaining members are leaving, the owner stays.
   if (group.leaving.size() > assignment.mirrors.size()) std::erase(group.leaving, assignment.owner);
-  // A single copy could never form a majority with vacant seats. It has all that is left, and so continues alone.
+  // A single replica could never form a majority with vacant seats. It holds all that is left, and so continues alone.
   if (assignment.mirrors.empty()) group.vacant_seats = 0;
 }
 

@@ -1,15 +1,15 @@
-// The members of quorum queues, streams and delayed exchanges: fixed nodes, of which a majority has each confirmed
+// The members of quorum queues, streams and delayed exchanges: fixed nodes, of which a majority holds each confirmed
 // message (docs/internals/election.md). Unless they say otherwise, the functions require
 // QueueDefinition::has_members().
 //
 // The catalog sees no messages, and does not know which members make up that majority. This limits what it may do by
 // itself:
-// - It names a running member as the owner, but that is only a candidate until it has compared its copy with those of
-//   the other members (mirror/election).
+// - It names a running member as the owner, but that is only a candidate until it has compared its replica with those
+//   of the other members (mirror/election).
 // - It does not change which nodes count for a majority on request. It only marks a node as *joining* or *leaving*. The
-//   owner proposes the change itself (ChangeMembers) when the new members have every confirmed message.
+//   owner proposes the change itself (ChangeMembers) when the new members hold every confirmed message.
 // - A member that is gone with its data leaves a *vacant seat*, which still counts. Suppose that A, B and C of five
-//   members have a message. If B and C just vanished, D and E would be a majority without it.
+//   members hold a message. If B and C just vanished, D and E would be a majority without it.
 #pragma once
 
 #include <cstddef>
@@ -25,9 +25,9 @@ class ReplicatedCatalog;
 
 inline constexpr std::size_t kDefaultGroupSize = 3;
 
-// The owner comes first. Joining nodes are not members yet.
+// Returns the queue's members, the owner first. Joining nodes are not members yet.
 std::vector<NodeId> members_of(const QueueDefinition& queue);
-// The number of which a majority is needed: the members and the vacant seats.
+// The group size from which the majority is computed: the members plus the vacant seats.
 inline std::size_t seats_of(const QueueDefinition& queue) {
   return 1 + queue.mirrors.size() - queue.group->joining.size() + queue.group->vacant_seats;
 }
@@ -36,15 +36,16 @@ inline std::size_t majority_of(const QueueDefinition& queue) { return seats_of(q
 inline std::size_t wanted_members(const QueueDefinition& queue) {
   return queue.group->wanted_size != 0 ? queue.group->wanted_size : kDefaultGroupSize;
 }
-// These two depend on the nodes that this one reaches. ReplicatedCatalog commands must have the same result on every
-// node, and so must not use them.
+// online_members() and has_majority() depend on which nodes this node can reach. ReplicatedCatalog commands must not
+// use them, because a command must have the same result on every node.
 std::vector<NodeId> online_members(const Catalog& catalog, const QueueDefinition& queue);
 // Whether the queue can serve, at the latest when its online members have caught up.
 bool has_majority(const Catalog& catalog, const QueueDefinition& queue);
-// Whether a forced recovery has begun this generation, and no majority of the nodes has run in it yet. The missing node
-// may have continued alone too, and its generation may win. Messages that were confirmed here would then be published
-// again, and lose their order and their offsets. So no queue with members serves or changes its members until that node
-// has joined, or an operator has given it up (docs/internals/two-node-split.md).
+// Whether queues with members are suspended: a forced recovery began this generation, and a majority of the nodes has
+// not run in it yet. The missing node may have continued alone too, and its generation may win. Messages that were
+// confirmed here would then be republished, and lose their order and their offsets. So such queues neither serve
+// clients nor change their members until that node has joined, or an operator has declared it failed
+// (docs/internals/two-node-split.md).
 bool are_members_suspended(const ReplicatedCatalog& catalog);
 
 // Chooses the members of a new queue, and sets its owner, mirrors, in-sync set and wanted number of members.
@@ -53,8 +54,8 @@ void choose_members(const ReplicatedCatalog& catalog, QueueDefinition& queue);
 // them those of other zones. Requires: `replicas` begins with the owner.
 std::vector<NodeId> further_members(const ReplicatedCatalog& catalog, const QueueDefinition& queue,
                                     const std::vector<NodeId>& replicas);
-// Returns an in-sync mirror whose node is healthy and is not about to stop, drain or leave the queue; or none. Also for
-// classic queues.
+// Returns an in-sync mirror whose node is healthy and is not about to stop, drain or leave the queue, or none. Also
+// works for classic queues.
 NodeId healthy_successor(const ReplicatedCatalog& catalog, const QueueDefinition& queue);
 
 // A working copy of the roles in a definition. A command edits it in several steps, and then passes it to
@@ -68,15 +69,15 @@ struct MemberRoles {
   // The number of members when all changes in progress are complete.
   std::size_t planned_size() const;
   void set_wanted_size(std::size_t size);
-  // The node, which has no copy, gets one, and counts when it is in sync.
+  // Adds a node without a replica as a joining member. It counts toward the majority once it is in sync.
   void invite(NodeId node);
-  // A joining node loses its copy at once. A member begins to leave; returns false if it is the last one.
+  // Removes a joining node at once, or marks a member as leaving. Returns false if the node is the last member.
   bool dismiss(NodeId node);
-  // Ends the move. Its destination keeps its copy only if it is a member by now.
+  // Cancels the move. Its destination keeps its replica only if it has become a member.
   void cancel_move();
-  // The node has no copy any more, and no seat. An owner stays only if there is no other copy.
+  // Removes the node's replica and its seat. An owner stays only if there is no other replica.
   void forget(NodeId node);
-  // The node and its data are gone for good. If it was a member, its seat stays vacant.
+  // Removes a node whose data is permanently lost. If it was a member, its seat stays vacant.
   void vacate(NodeId node);
   // Makes this node the owner and the only member; the other nodes join again. Requires: it is the owner or in sync.
   void reduce_to(NodeId node);

@@ -8,7 +8,7 @@ namespace warren::broker {
 
 class ReplicatedCatalog;
 
-// Returns whether the policy sets a mirror mode. Null: there is no policy.
+// Returns whether the policy sets a mirror mode. `policy` is null if there is no policy.
 bool is_mirrored(const EffectivePolicy* policy);
 
 // Returns the mirrors that the policy wants. Ignores names of nodes that are not members.

@@ -1,4 +1,5 @@
-// ReplicatedCatalog commands that begin and cancel moves of queues, and record a rebalance. moves.hpp has the rules.
+// ReplicatedCatalog commands that begin and cancel moves of queues, and record a rebalance. moves.hpp describes the
+// rules.
 #pragma once
 
 #include <functional>
@@ -8,7 +9,7 @@
 
 namespace warren::broker {
 
-// Lives for one command. An error changes nothing.
+// Applies one move command, and lives for that command only. A command that fails changes nothing.
 class ReplicatedCatalog::MoveCommands {
  public:
   MoveCommands(ReplicatedCatalog& catalog, Changes& changes) : catalog_(catalog), changes_(changes) {}
@@ -22,7 +23,7 @@ class ReplicatedCatalog::MoveCommands {
 
  private:
   void begin(QueueRecord& queue, const QueueMove& move);
-  // The queue keeps the copies that it had before, as far as it still has them.
+  // Cancels the queue's move. The queue keeps those of its original replicas that still exist.
   void cancel(QueueRecord& queue);
 
   ReplicatedCatalog& catalog_;

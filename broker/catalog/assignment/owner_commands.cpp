@@ -34,7 +34,7 @@ ReplicatedCatalog::ApplyResult ReplicatedCatalog::execute(const SetInSync& comma
   return applied;
 }
 
-// No effect if the proposal refers to older mirrors: the replacement of a released copy may have failed since.
+// No effect if the proposal refers to older mirrors: the replacement of a released replica may have failed since.
 ReplicatedCatalog::ApplyResult ReplicatedCatalog::execute(const SetRetained& command) {
   CatalogChanges applied;
   QueueRecord* queue = topology_.queue(command.queue.id);

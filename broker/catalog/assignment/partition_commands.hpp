@@ -7,11 +7,11 @@
 
 namespace warren::broker {
 
-// Partition 0 is the queue that clients have declared, and has the slot map and the list of all partitions. The other
-// partitions are hidden queues. None is ever removed from that list: a smaller count only retires the last ones, whose
-// messages can still be consumed.
+// Partition 0 is the queue that clients have declared, and stores the slot map and the list of all partitions. The
+// other partitions are hidden queues. No partition is ever removed from that list: a smaller count only retires the
+// last ones, whose messages can still be consumed.
 //
-// Lives for one command. An error changes nothing.
+// The object lives for one command. A command that fails changes nothing.
 class ReplicatedCatalog::PartitionCommands {
  public:
   PartitionCommands(ReplicatedCatalog& catalog, Changes& changes)
@@ -19,7 +19,8 @@ class ReplicatedCatalog::PartitionCommands {
 
   CheckError execute(const SetPartitions& command);
   CheckError execute(const MoveSlots& command);
-  // The old partition has finished with slots. Has no effect if the proposal comes from a former process of its owner.
+  // Ends a hand-over once the old partition has no more messages of the slots. Has no effect if the proposal comes from
+  // an earlier process of the partition's owner.
   CheckError execute(const EndHandOver& command);
   CheckError execute(const VetoDeletion& command);
 
@@ -29,16 +30,17 @@ class ReplicatedCatalog::PartitionCommands {
   // unchanged value does nothing, so it does not undo a count that an operator has set since. In a full vhost, a higher
   // value stays without effect until the next change of a policy.
   void apply_policy(QueueRecord& queue, bool is_vhost_full);
-  // The node has left the cluster with the only copy of some partitions. They continue empty on other nodes.
+  // Recreates, empty and on other nodes, the partitions whose only replica was on a node that has left the cluster.
   void replace_lost(NodeId node);
 
  private:
-  // Zero: the policy has no effect on the queue.
+  // Returns the partition count that the queue's policy sets, or zero if the policy has no effect on the queue.
   PartitionNumber count_of_policy(const QueueRecord& queue) const;
-  // `is_empty`: the queue has never had a message, so that no hand-over is needed.
+  // Changes the number of partitions. `is_empty`: the queue has never held a message, so no hand-over is needed.
   void resize(QueueRecord& queue, std::size_t count, bool is_empty);
   void add_partition(QueueRecord& first);
-  // The node for another partition: one of those with the fewest of this queue. None: no node can own one.
+  // Chooses the node for a new partition among those that own the fewest partitions of this queue. Returns none if no
+  // node can own one.
   NodeId choose_owner(const QueueDefinition& first) const;
   void set_slots(QueueRecord& first, SlotMap slots);
 

@@ -20,10 +20,10 @@ std::string_view obstacle_of(const QueueDefinition& queue, FeatureLevel level) {
   if (queue.arguments.find("x-expires") != nullptr) return "it was declared with x-expires";
   const amqp::Value* single = queue.arguments.find("x-single-active-consumer");
   if (single != nullptr && *single == amqp::Value(true)) return "it was declared with x-single-active-consumer";
-  // Earlier versions have partitioned such queues.
+  // A catalog from an earlier version may contain such queues with partitions.
   if (level >= kDeduplication.level && !queue.is_partition() && asks_for_deduplication(queue.arguments))
     return "it was declared with x-message-deduplication";
-  // Every partition has a copy of them.
+  // Every partition stores a copy of the arguments.
   if (amqp::encoded_size(queue.arguments) > 1024) return "its arguments are larger than 1024 bytes";
   return {};
 }

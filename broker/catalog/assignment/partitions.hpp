@@ -1,4 +1,4 @@
-// Questions about a partitioned queue that the catalog answers.
+// Catalog queries about partitioned queues.
 #pragma once
 
 #include <cstdint>
@@ -13,12 +13,12 @@ namespace warren::broker {
 
 // Returns why the queue cannot have partitions. `level`: the cluster's feature level.
 CheckError check_partitionable(const QueueDefinition& queue, std::string_view vhost, FeatureLevel level);
-// Returns the level whose restrictions apply to the queue of a DeclareQueue command. A queue that comes with a number
-// of partitions is imported or restored, and may have been partitioned under the rules of any release.
+// Returns the feature level whose restrictions apply to the queue of a DeclareQueue command. A queue that comes with a
+// number of partitions is imported or restored, and may have been partitioned under the rules of any release.
 FeatureLevel rules_for_declared(const QueueDefinition& declared, FeatureLevel level);
 
-// Calls visit(const QueueDefinition&) by number, also for retired partitions. For an ordinary queue or a hidden
-// partition it visits only that.
+// Calls visit(const QueueDefinition&) for each partition in order, including retired ones. For an ordinary queue or a
+// hidden partition, visits only `first`.
 template <class Visit>
 void for_each_partition(const ReplicatedCatalog& catalog, const QueueDefinition& first, Visit&& visit) {
   if (first.partitioning->partitions.empty()) return visit(first);
@@ -37,8 +37,8 @@ const QueueDefinition& choose_partition(const Catalog& catalog, const QueueDefin
 // stays with it.
 const QueueDefinition& current_partition(const Catalog& catalog, const QueueDefinition& queue, const Message& message);
 
-// Returns a hash of all that ends the agreement of a partition to the deletion of its queue: a veto, a new epoch, or a
-// new process of its owner. A further partition changes it too. Never zero. Requires: `first` is partition 0.
+// Returns a hash of everything that invalidates a partition's agreement to delete its queue: a veto, a new epoch, a new
+// process of its owner, or an added partition. Never zero. Requires: `first` is partition 0.
 std::uint64_t agreement_fingerprint(const ReplicatedCatalog& catalog, const QueueDefinition& first);
 
 // Adds the role of a partition to its settings.

@@ -9,13 +9,13 @@ namespace warren::broker {
 
 class ReplicatedCatalog;
 
-// A node without a zone shares none with another node.
+// Whether two nodes are in the same zone. A node without a zone shares no zone with any other node.
 inline bool are_in_one_zone(const NodeDefinition& one, const NodeDefinition& other) {
   return one.id == other.id || (!one.zone.empty() && one.zone == other.zone);
 }
 
-// Sorts the candidates for further copies of a queue, so that each is from a zone with the fewest copies so far. Equal
-// ones keep their order. Requires: the catalog has the candidates.
+// Sorts the candidates for a queue's additional replicas, so that each comes from a zone with the fewest replicas so
+// far. The sort is stable. Requires: the catalog contains the candidates.
 void order_by_zones(const ReplicatedCatalog& catalog, NodeId owner, std::span<const NodeId> mirrors,
                     std::span<NodeId> candidates);
 

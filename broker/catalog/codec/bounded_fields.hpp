@@ -62,8 +62,8 @@ class BoundedReader : public CatalogFieldReader {
     if (bytes().size() > bytes_max) return fail();
     text(field, value);
   }
-  // Accepts tags beyond their limits, because version 0.5.0 could commit them and its log must stay readable. The size
-  // of the log entry bounds them, and the catalog refuses to apply too many.
+  // Reads tags, and accepts them beyond their limits, because version 0.5.0 could commit them and its log must stay
+  // readable. The size of the log entry bounds them, and the catalog refuses to apply too many.
   void tags(FieldNumber field, std::vector<std::string>& values, std::size_t /*count_max*/) { texts(field, values); }
   void limit(FieldNumber field, std::optional<std::uint32_t>& value) {
     std::uint64_t plus_one = 0;

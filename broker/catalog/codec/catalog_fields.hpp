@@ -20,7 +20,7 @@ class CatalogFieldWriter : public warren::NumberedWriter {
     store_big(to, field);
     amqp::write_table(value, to + sizeof field);
   }
-  // Writes the distance from the first level, so that a missing field means that level.
+  // Writes a feature level as its distance from kFirstFeatureLevel, so that a missing field means the first level.
   void level(FieldNumber field, FeatureLevel value) {
     number(field, static_cast<FeatureLevel>(value - kFirstFeatureLevel));
   }

@@ -35,14 +35,15 @@ class CatalogImage {
   bool empty() const { return records_.empty(); }
   // Returns the records in the order of their keys.
   std::vector<DefinitionWrite> writes() const;
-  // The generations of the catalog that restore() gives.
+  // Returns the generation history of the catalog that restore() would produce.
   GenerationHistory generations() const;
 
   // Describes the first record that this version does not understand, such as "the record of queue 7". Records have
   // passed a checksum, so a newer version wrote it, and the image must not be used.
   std::optional<std::string> find_undecodable() const;
 
-  // Skips corrupt records, and records that depend on them, with a warning. Requires: the catalog is empty.
+  // Fills the catalog. Skips corrupt records, and records that depend on them, with a warning. Requires: the catalog is
+  // empty.
   RestoreReport restore(Catalog& catalog) const;
 
  private:

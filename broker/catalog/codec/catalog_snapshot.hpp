@@ -13,26 +13,27 @@
 
 namespace warren::broker {
 
-// Equal catalogs have equal snapshots. CatalogImage::read_snapshot() reads one. The restored catalog is equal and
-// handles further commands alike, unless restore() reports warnings.
+// Encodes the catalog. Equal catalogs produce equal snapshots. CatalogImage::read_snapshot() reads one. The restored
+// catalog is equal and handles further commands in the same way, unless restore() reports warnings.
 //
 //   snapshot = u8 version, u32 count, record*        record = u32 length, key, u32 length, value        keys ascend
 std::string catalog_snapshot(const Catalog& catalog);
 
-// Makes the same snapshot in steps, while commands change the catalog. First it reads the objects and follows the
-// changes, until its records equal the catalog. Then it writes them, and ignores further changes.
+// Builds the same snapshot as catalog_snapshot() in steps, while commands change the catalog. It first reads the
+// objects and tracks changes until its records equal the catalog. It then writes the records, and ignores further
+// changes.
 class SnapshotBuilder {
  public:
   // Requires: the catalog outlives this, and is not reset meanwhile.
   explicit SnapshotBuilder(const Catalog& catalog);
 
-  // Must follow every command.
+  // Tracks the changes of a command. Must be called after every command.
   void on_applied(const CatalogChanges& applied);
-  // Reads objects until the work is spent. The snapshot is that of the catalog at the end of the call after which
+  // Reads objects until the budget is spent. The snapshot reflects the catalog at the end of the call after which
   // has_read_all() is true.
   void read_some(WorkBudget& work);
   bool has_read_all() const { return has_read_all_; }
-  // Returns whether the snapshot is complete. Requires: has_read_all().
+  // Writes records until the budget is spent. Returns whether the snapshot is complete. Requires: has_read_all().
   bool write_some(WorkBudget& work);
   std::string take() { return std::move(snapshot_); }
 
@@ -44,12 +45,12 @@ class SnapshotBuilder {
 
   const Catalog& catalog_;
   std::vector<QueueId> queues_;                 // not read yet
-  std::vector<std::string> users_;              // likewise
-  std::vector<VhostId> vhosts_;                 // likewise
-  std::vector<ExchangeId> exchanges_;           // likewise
-  std::uint64_t last_binding_ = 0;              // number of the last one read of the last exchange
+  std::vector<std::string> users_;              // not read yet
+  std::vector<VhostId> vhosts_;                 // not read yet
+  std::vector<ExchangeId> exchanges_;           // not read yet
+  std::uint64_t last_binding_ = 0;              // last binding read from the last exchange
   std::map<std::string, std::string> records_;  // not written yet
-  std::size_t bytes_ = 0;                       // at least those of all records
+  std::size_t bytes_ = 0;                       // upper bound of the size of all records
   bool has_read_all_ = false;
   std::string snapshot_;
 };

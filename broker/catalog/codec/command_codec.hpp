@@ -9,7 +9,7 @@
 
 namespace warren::broker {
 
-// A tag (base/record_tags), then numbered fields.
+// Encodes a command as a tag (base/record_tags) followed by numbered fields.
 std::string encode(const Command& command);
 
 // Returns false if the bytes are not a valid command; `command` is then unspecified. Whether the command can be

@@ -139,7 +139,7 @@ template <class Visitor>
 void fields(IsOne<EpochHistory> auto& history, Visitor& visit) {
   visit.number(17, history.last_split_epoch.value);
   visit.numbers(18, history.fork_epochs, kGenerationsMax);
-  // Up to version 0.6.0, changes of the epoch had a field of their own.
+  // Records from version 0.6.0 and older store changes of the epoch in a separate field.
   Revision of_epoch;
   visit.number(19, of_epoch.value);
   visit.number(20, history.changed_revision.value);

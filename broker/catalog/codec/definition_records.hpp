@@ -1,4 +1,4 @@
-// Encodes definitions as store records: the key is the identity, the value has numbered fields.
+// Encodes definitions as store records: the key is the identity, the value consists of numbered fields.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,8 @@ struct ClusterName {
   std::string name;
 };
 
-// A tag, then the identity in big-endian order, so that keys of one kind are sorted by identity.
+// These functions build store keys: a tag, then the identity in big-endian order, so that keys of one kind sort by
+// identity.
 std::string node_key(NodeId id);
 std::string cluster_name_key();
 std::string rebalance_key();
@@ -26,7 +27,7 @@ std::string permission_key(VhostId vhost, std::string_view user);
 // Requires: a user name of at most 255 bytes.
 std::string topic_permission_key(VhostId vhost, std::string_view user, std::string_view exchange);
 std::string policy_key(VhostId vhost, PolicyKind kind, std::string_view name);
-// Requires: a component of at most 255 bytes. No vhost: a global parameter.
+// Requires: a component of at most 255 bytes. An empty vhost id means a global parameter.
 std::string parameter_key(VhostId vhost, std::string_view component, std::string_view name);
 std::string exchange_key(ExchangeId id);
 std::string queue_key(QueueId id);
@@ -38,15 +39,15 @@ struct DefinitionKey {
   DefinitionTag tag = DefinitionTag::vhost;
   std::uint64_t number = 0;  // id of a node, vhost, exchange, queue or binding; for objects in a vhost, of the vhost
   std::string_view user;     // view into the key
-  std::string_view exchange = {};  // of a topic permission; view into the key
+  std::string_view exchange = {};  // set for a topic permission; view into the key
   PolicyKind kind = PolicyKind::user;
-  std::string_view name = {};       // of a policy or parameter; view into the key
-  std::string_view component = {};  // of a parameter; view into the key
+  std::string_view name = {};       // set for a policy or parameter; view into the key
+  std::string_view component = {};  // set for a parameter; view into the key
 };
 // Returns nullopt for an unknown tag or a wrong length.
 std::optional<DefinitionKey> decode_key(std::string_view key);
 
-// Encode the value, without the fields that are in the key.
+// These functions encode the record's value, which omits the fields that are in the key.
 std::string encode(const NodeDefinition& node);
 std::string encode(const ClusterName& cluster);
 std::string encode(const RebalanceScope& scope);
@@ -62,8 +63,8 @@ std::string encode(const QueueDefinition& queue);
 std::string encode(const BindingDefinition& binding);
 std::string encode(const CatalogCounters& counters);
 
-// Decode a value into a definition that has only its identity. Return false for a corrupt value; the definition is then
-// unspecified.
+// These functions decode a record's value into a definition of which only the identity is set. They return false for a
+// corrupt value; the definition is then unspecified.
 bool decode(std::string_view value, NodeDefinition& node);
 bool decode(std::string_view value, ClusterName& cluster);
 bool decode(std::string_view value, RebalanceScope& scope);

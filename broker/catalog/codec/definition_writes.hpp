@@ -23,7 +23,7 @@ struct DefinitionWrite {
 // stored definitions.
 void definition_writes(const Catalog& after, const CatalogChanges& applied, std::vector<DefinitionWrite>& writes);
 
-// The counters alone, which change when a generation starts.
+// Returns the write for the catalog's counters alone, which change when a generation starts.
 DefinitionWrite counters_write(const Catalog& catalog);
 
 // Appends the records that belong to no vhost and no user.

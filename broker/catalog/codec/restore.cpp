@@ -141,7 +141,7 @@ class ReplicatedCatalog::Restorer {
   Changes take_changes() { return std::move(changes_); }
 
  private:
-  // Keeps each member once, and only mirrors in the in-sync set.
+  // Removes duplicate members, and keeps only mirrors in the in-sync set.
   void restore_mirrors(QueueDefinition& queue) {
     std::vector<NodeId> mirrors;
     std::vector<NodeId> in_sync;

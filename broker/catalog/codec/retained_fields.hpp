@@ -11,10 +11,11 @@
 
 namespace warren::broker {
 
-// An unmerged replica or, without gaps, an awaited one. Version 0.5.0 kept both in one list, the awaited ones last.
+// The stored form of an unmerged replica or, if it has no gaps, of an awaited one. Version 0.5.0 stores both in one
+// list, the awaited ones last.
 struct ProtectedReplicaRecord {
   NodeId node;
-  Epoch version_epoch = {};  // zero: no stamp
+  Epoch version_epoch = {};  // zero: no replica version
   std::uint64_t version_batch = 0;
   std::vector<Position> gaps = {};
 

@@ -10,7 +10,7 @@ namespace warren::broker {
 
 inline constexpr std::size_t kWarningsMax = 100;
 
-// Adds a warning. The last one within the limit says that there are more.
+// Adds a warning, unless the list is full. The last entry of a full list says that there are more.
 inline void add_warning(std::vector<std::string>& warnings, std::string message) {
   if (warnings.size() >= kWarningsMax) return;
   const bool last = warnings.size() + 1 == kWarningsMax;

@@ -1,4 +1,4 @@
-// Precompiled for the sources of this module, mirror and manage, which include what they need themselves.
+// Precompiled header for broker, mirror and manage. Their source files still include everything that they need.
 #include <fmt/format.h>
 #include <algorithm>
 #include <array>

@@ -11,20 +11,20 @@
 
 namespace warren::broker {
 
-// "Validation failed", an empty line, and the reason.
+// Returns RabbitMQ's validation error: "Validation failed", an empty line, and the reason.
 ClientError validation_failed(const std::string& reason);
 
-// Returns the key with which the policy asks for federation; empty: none.
+// Returns the key with which the policy enables federation, or an empty string.
 std::string_view federation_key(const PolicyDefinition& policy);
 
-// Returns all keys that a policy of this kind may have.
+// Returns all keys that a policy of this kind may contain.
 std::vector<std::string_view> policy_keys(PolicyKind kind);
 
 // Checks the name, and each key of the definition with its value.
 std::optional<ClientError> check_policy(const PolicyDefinition& policy);
 
-// Checks the pattern too. Not for committed policies: nodes with different versions of PCRE2 may disagree about a
-// pattern, but must accept the same commands.
+// Like check_policy(), but also checks the pattern. Do not use it for committed policies: nodes with different versions
+// of PCRE2 may disagree about a pattern, but must accept the same commands.
 std::optional<ClientError> check_new_policy(const PolicyDefinition& policy);
 
 }  // namespace warren::broker

@@ -55,7 +55,7 @@ CheckError ReplicatedCatalog::PolicyCommands::execute(const SetPolicy& command) 
   VhostRecord* vhost = catalog_.tenants_.vhost(command.vhost);
   if (vhost == nullptr) return unknown_vhost(command.vhost);
   if (CheckError error = check_policy(command.policy)) return error;
-  // A node of an earlier level rejects these keys as unknown, and all nodes must decide alike.
+  // A node of an earlier feature level rejects these keys as unknown, and all nodes must decide alike.
   for (const std::string_view key : kRetryKeys)
     if (command.policy.definition.find(key) != nullptr)
       if (CheckError error = check_feature(catalog_, kRetryPolicies)) return error;

@@ -6,8 +6,8 @@
 
 namespace warren::broker {
 
-// Lives for one command. A change of policies visits no queue: effective policies are found when they are needed, and
-// mirrors follow with ReassignMirrors.
+// Applies one policy command, and lives for that command only. Changing a policy visits no queue: effective policies
+// are looked up on demand, and mirrors are adjusted later by ReassignMirrors.
 class ReplicatedCatalog::PolicyCommands {
  public:
   PolicyCommands(ReplicatedCatalog& catalog, Changes& changes) : catalog_(catalog), changes_(changes) {}
@@ -17,7 +17,8 @@ class ReplicatedCatalog::PolicyCommands {
   CheckError execute(const ReassignMirrors& command);
 
  private:
-  // Calls modify(), which returns whether it has changed the vhost's policies. Then mirrors and routes follow them.
+  // Calls modify(), which returns whether it has changed the vhost's policies. If so, mirrors and routes are updated to
+  // match.
   template <class Modify>
   void change_policies(VhostRecord& vhost, Change change, const Modify& modify);
 

@@ -23,8 +23,9 @@ class PolicyList {
  public:
   using EffectivePolicyPtr = std::shared_ptr<const EffectivePolicy>;
 
-  // The searches for one name in the policies of one kind, in units of WorkBudget. The most policies that a vhost can
-  // have need a small part of it with ordinary patterns. check_policy_search() refuses a name that needs more.
+  // The work limit for matching one name against all policies of one kind, in units of WorkBudget. With ordinary
+  // patterns, even the maximum number of policies needs a small part of it. check_policy_search() refuses a name that
+  // needs more.
   static constexpr std::int64_t kNameUnitsMax = 100 * Regex::kSearchUnitsMax;
   // The limit without the feature kFullPolicySearch.
   static constexpr std::int64_t kFormerNameUnitsMax = 2 * Regex::kSearchUnitsMax;
@@ -37,11 +38,11 @@ class PolicyList {
   };
   static Target target_of(const QueueDefinition& queue);
 
-  // The effective policy that was last found for one object. It depends only on the name and the policies, so it is
-  // found when it is needed, and a change of the policies visits no object.
+  // The cached effective policy of one object. It depends only on the name and the policies, so it is computed on
+  // demand, and changing a policy visits no object.
   struct Match {
     EffectivePolicyPtr policy = {};  // null: none
-    std::uint64_t version = 0;       // of the list; 0: not searched yet
+    std::uint64_t version = 0;       // version of the PolicyList; 0: not searched yet
     std::uint32_t units = 0;         // the work of the search
     bool is_incomplete = false;      // a limit has ended the search in a pattern that might have matched
     bool has_former_limit = false;
@@ -49,14 +50,14 @@ class PolicyList {
 
   // Returns null for an unknown policy. Valid until that policy changes.
   const PolicyDefinition* find(PolicyKind kind, std::string_view name) const;
-  // Returns false if an equal policy exists.
+  // Adds or replaces a policy. Returns false if an equal policy already exists.
   bool set(PolicyDefinition policy);
   bool clear(PolicyKind kind, std::string_view name);
 
   // Makes `match` current for the target. Not const: it caches merged policies.
   void update(Match& match, const Target& target, bool has_former_limit = false);
 
-  // Whether any policy has the key for mirrors, for partitions, or for an alternate exchange.
+  // Whether any policy sets mirrors, partitions or an alternate exchange, respectively.
   bool sets_mirrors() const { return with_mirrors_ != 0; }
   bool sets_partitions() const { return with_partitions_ != 0; }
   bool sets_alternates() const { return with_alternate_ != 0; }
@@ -95,9 +96,9 @@ class PolicyList {
   std::vector<const StoredPolicy*> by_priority_[2];                          // by kind; the first match is effective
   std::map<std::pair<Selection, Selection>, EffectivePolicyPtr> effective_;  // by user and operator policies
   std::uint64_t version_ = 1;                                                // grows with every change
-  std::size_t with_mirrors_ = 0;                                             // number of policies with that key
-  std::size_t with_partitions_ = 0;                                          // likewise
-  std::size_t with_alternate_ = 0;                                           // likewise
+  std::size_t with_mirrors_ = 0;                                             // policies that set mirrors
+  std::size_t with_partitions_ = 0;                                          // policies that set partitions
+  std::size_t with_alternate_ = 0;                                           // policies that set an alternate exchange
 };
 
 }  // namespace warren::broker

@@ -1,5 +1,4 @@
-// x-consistent-hash: routes to one destination, chosen by a hash in proportion to weights
-// (docs/reference/conformance.md, 8.2).
+// x-consistent-hash: routes to one destination, chosen by a hash in proportion to weights.
 #include "broker/exchange/types.hpp"
 
 #include <algorithm>

@@ -19,10 +19,11 @@ extern const ExchangeTypeInfo kDelayedExchange;
 
 inline bool is_delayed(const ExchangeDefinition& exchange) { return exchange.type == kDelayedExchangeType; }
 
-// Returns the type that checks and matches the bindings of any exchange. Null: its own type is unknown.
+// Returns the type that checks and matches the bindings of any exchange, delayed or not. Returns null if the exchange's
+// own type is unknown.
 const ExchangeTypeInfo* routing_type_of(const ExchangeDefinition& exchange);
 
-// Returns how many messages the hidden queue of a delayed exchange may hold; none: any number.
+// Returns how many messages the hidden queue of a delayed exchange may hold, or nullopt if there is no limit.
 std::optional<std::int64_t> delayed_limit(const ReplicatedCatalog& catalog, const QueueDefinition& queue);
 
 }  // namespace warren::broker

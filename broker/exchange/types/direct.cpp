@@ -1,5 +1,4 @@
-// direct: a binding matches when its key is one of the message's keys, byte for byte
-// (docs/reference/conformance.md, 8.2).
+// direct: a binding matches when its key is one of the message's keys, byte for byte.
 #include "base/table_hash.hpp"
 #include "broker/exchange/types.hpp"
 

@@ -1,4 +1,4 @@
-// fanout: every binding matches (docs/reference/conformance.md, 8.2).
+// fanout: every binding matches.
 #include "broker/exchange/types.hpp"
 
 namespace warren::broker {

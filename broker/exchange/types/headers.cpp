@@ -1,4 +1,4 @@
-// headers: compares the arguments of a binding with the headers of the message (docs/reference/conformance.md, 8.2).
+// headers: compares the arguments of a binding with the headers of the message.
 #include "base/hash.hpp"
 #include "base/table_hash.hpp"
 #include "broker/exchange/types.hpp"

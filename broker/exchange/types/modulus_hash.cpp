@@ -1,4 +1,4 @@
-// x-modulus-hash: routes to one binding, chosen by the hash of the routing keys (docs/reference/conformance.md, 8.2).
+// x-modulus-hash: routes to one binding, chosen by the hash of the routing keys.
 #include "broker/exchange/types.hpp"
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// x-recent-history: a fanout that sends its last messages to every new binding (docs/reference/conformance.md, 8.2).
+// x-recent-history: a fanout that sends its last messages to every new binding.
 #include "broker/exchange/types.hpp"
 
 #include <string>

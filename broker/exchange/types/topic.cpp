@@ -1,4 +1,4 @@
-// topic: binding keys are patterns over words (docs/reference/conformance.md, 8.2).
+// topic: binding keys are patterns over words.
 #include "base/table_hash.hpp"
 #include "broker/exchange/types.hpp"
 

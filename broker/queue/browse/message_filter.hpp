@@ -30,12 +30,12 @@ struct MessageFilter {
   std::vector<HeaderCondition> headers = {};
   std::string routing_key = {};
   std::string body_text = {};  // occurs anywhere in the body
-  // Bounds on the time of the message's arrival in the queue, in seconds since 1970. Its publisher's timestamp does not
-  // count. A message whose arrival was not recorded matches no bound.
+  // Bounds on the time of the message's arrival in the queue, in seconds since 1970. The publisher's timestamp is
+  // ignored. A message whose arrival was not recorded matches no bound.
   std::uint64_t before_s = 0;
   std::uint64_t since_s = 0;
   Position only_position = 0;  // selects one message. A node below feature level 4 would ignore it
-  ArrivalTimes arrivals = {};  // of the scanned queue; set by its owner, and not sent between nodes
+  ArrivalTimes arrivals = {};  // the scanned queue's marks; set by its owner, not sent between nodes
 
   bool empty() const {
     return headers.empty() && routing_key.empty() && body_text.empty() && before_s == 0 && since_s == 0 &&

@@ -1,4 +1,4 @@
-// Finds the ready messages of a queue that match a filter, without any change of the queue.
+// Finds the ready messages of a queue that match a filter, without changing the queue.
 //
 // The scan holds no reference into the queue, so consumers and paging continue between its steps. It finds each message
 // that is ready during the whole scan, once, and no message that was published after its start.
@@ -15,7 +15,7 @@
 
 namespace warren::broker {
 
-// A place in the order of delivery: higher levels first, then ascending positions.
+// A place in the order of delivery: higher priorities first, then ascending positions.
 struct ScanCursor {
   Priority priority = 255;
   Position position = 0;
@@ -76,7 +76,7 @@ class MessageScan final : private ReadyVisitor {
   std::uint64_t id_;
   std::shared_ptr<const MessageFilter> filter_;
   ScanCursor visited_;
-  Position end_;  // the end of the queue's positions when the scan started
+  Position end_;  // the queue's next position when the scan started
   std::deque<Part> parts_;
   std::size_t found_bytes_ = 0;  // the memory size of the results in parts_
   std::uint64_t scanned_ = 0;

@@ -8,8 +8,8 @@
 
 namespace warren::broker {
 
-// Visits the ready messages of one priority level, in ascending order of position. on_message() and on_paged() return
-// whether to continue.
+// Visits the ready messages of one priority, in ascending order of position. on_message() and on_paged() return whether
+// to continue.
 class ReadyVisitor {
  public:
   virtual bool on_message(const QueuedMessage& queued) = 0;

@@ -31,7 +31,7 @@ struct QueueConsumer {
   bool exclusive = false;
   bool paused = false;
   bool is_deferred = false;  // held back by DeferredConsumers until the next add_window()
-  bool is_in_line = false;   // is in the round-robin line of its priority
+  bool is_in_line = false;   // the consumer is in the round-robin line of its priority
 
   // Whether the consumer may receive a delivery now. Any positive byte window suffices, so the last delivery may exceed
   // the window.

@@ -157,8 +157,8 @@ void Redeliveries::check_invariants() const {
 
 // ---- for operators ----
 
-// Passes on the ready messages of a level, and before each one the older messages that are held back. These all have a
-// count.
+// Passes on the ready messages of one priority, and before each one the older messages that are held back. These all
+// have a count.
 class Redeliveries::MergingVisitor final : public ReadyVisitor {
  public:
   MergingVisitor(const Redeliveries& redeliveries, Priority priority, Position after, ReadyVisitor& visitor)

@@ -1,5 +1,5 @@
 // The delivery rule that counts requeues, and decides where a requeued message goes (decision 64). Every quorum queue
-// has it, and so does a classic queue with a delivery limit or a retry delay.
+// uses it, and so does a classic queue with a delivery limit or a retry delay.
 //
 // Each requeue raises the message's delivery count. Then the first of these that applies takes place:
 //   - the count exceeds the delivery limit: the message is *spent*, and the queue discards it;
@@ -11,8 +11,9 @@
 // head and the whole partition waits. A queue with priorities has no single tail, so its messages go to the head of
 // their priority, as in RabbitMQ 4.
 //
-// A message never changes its position, because the WAL, the chunks and the mirrors know it by that. "At the tail"
-// means that it is held back until the messages that were ready at its requeue have left the queue.
+// A requeued message keeps its position number, which identifies it in the WAL, the chunks and the mirrors. So it is
+// not physically moved "to the tail": it is held back until the messages that were ready at its requeue have left the
+// queue.
 #pragma once
 
 #include <cstddef>

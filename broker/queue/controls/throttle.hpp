@@ -1,6 +1,6 @@
 // The delivery rule that pauses a queue, and limits its deliveries per second.
 //
-// It is a token bucket. Every delivery takes one token, whether it goes to a consumer or answers a basic.get. The
+// The rule is a token bucket. Every delivery takes one token, whether it goes to a consumer or answers a basic.get. The
 // bucket fills at the queue's rate, and holds the tokens of one second, but at least one. A paused queue hands out no
 // tokens. All deliveries of a queue start at its owner, so one bucket covers the consumers on all nodes.
 //
@@ -51,8 +51,8 @@ class Throttle final : public DeliveryRule {
   std::optional<double> rate_;  // tokens per second; none: only a pause limits deliveries
   bool is_paused_ = false;
   double tokens_;  // at filled_at_
-  // Deliveries do not tell this rule the time. So their tokens are subtracted in the next fill(), which ends their
-  // batch.
+  // Tokens taken since the last fill(). Deliveries do not pass the time to this rule, so the fill() that ends their
+  // batch subtracts them.
   double taken_ = 0;
   Instant filled_at_;
   Instant next_token_at_ = kNever;  // kNever unless a consumer waits for a token

@@ -129,7 +129,7 @@ void DeadBodies::request(const DeadList& list, std::size_t count, std::size_t me
       }
       const auto [wanted, is_new] = requested_.try_emplace(*chunk);
       if (is_new) loads.push_back({queue, priority, first});
-      // With one level, the chunk has all positions of the run that it spans.
+      // With one priority, the chunk contains all positions of the run that it spans.
       const Position end = levels_ == 1 ? std::min(last, chunks_->last_of(priority, first)) : position;
       if (is_new || wanted->second.size() < kLookupsMax) wanted->second.push_back({position, end});
       position = end;

@@ -21,14 +21,14 @@ class DeadBodies {
  public:
   using ChunkStart = std::pair<Priority, Position>;
 
-  // Without chunks, nothing is paged out.
+  // Creates an instance without a chunk index, which pages nothing out.
   DeadBodies() = default;
   // Requires: `chunks` outlives this, or detach() is called first.
   DeadBodies(const ChunkIndex& chunks, std::size_t levels) : chunks_(&chunks), levels_(levels) {}
 
   std::size_t count() const { return in_memory_.size(); }
   std::size_t bytes() const { return bytes_; }  // the sum of the footprints
-  // Null: the message is not in memory.
+  // Returns the message, or null if it is not in memory.
   const QueuedMessage* find(Position position) const;
   std::optional<ChunkStart> find_chunk(Position position) const;
   // Calls visit(const QueuedMessage&) for each message in memory at first..last.
@@ -37,12 +37,12 @@ class DeadBodies {
     for (auto at = in_memory_.lower_bound(first); at != in_memory_.end() && at->first <= last; ++at)
       visit(at->second.queued);
   }
-  // Returns the first position of the level in memory at first..last. A chunk of ready messages must end before it,
+  // Returns the first position of this priority in memory at first..last. A chunk of ready messages must end before it,
   // because chunks must not overlap.
   std::optional<Position> first_in_memory(Priority priority, Position first, Position last) const;
 
   void add(Priority priority, QueuedMessage queued);
-  // Drops the message from memory, if it is there. Returns its priority level, or nothing if it was gone.
+  // Drops the message from memory, if it is there. Returns its priority, or nullopt if it was gone.
   std::optional<Priority> erase(Position position);
   // Drops the message with the highest position from memory. Requires: count() != 0.
   void erase_newest();
@@ -55,7 +55,7 @@ class DeadBodies {
     std::size_t freed_bytes = 0;
     std::optional<PositionRange> unwritten;  // the caller writes these positions to chunks
   };
-  // Chooses about `bytes_max` of the newest messages, and drops those that are stored already. Spares `kept_bytes` of
+  // Chooses about `bytes_max` of the newest messages, and drops those that are stored already. Keeps `kept_bytes` of
   // messages from position `needed` on.
   Surplus page_out(std::size_t bytes_max, Position needed, std::size_t kept_bytes);
   void on_chunk_written(Priority priority, Position chunk);
@@ -63,7 +63,7 @@ class DeadBodies {
   // ---- reading ----
 
   // Requests the chunks for the first `count` messages of the list, up to about `bytes_ahead`, unless they are being
-  // read. `mean_body_bytes`: of the list's messages, or an estimate.
+  // read. `mean_body_bytes` is the actual or estimated mean body size in the list.
   void request(const DeadList& list, std::size_t count, std::size_t mean_body_bytes, std::size_t bytes_ahead,
                QueueRef queue, std::vector<ChunkRequest>& loads);
   // Takes the requested and the upcoming messages from a chunk. Returns the positions that the chunk lacks, because it

@@ -15,7 +15,7 @@ struct DeadMessage {
   Position position = 0;
   DeathReason reason = DeathReason::rejected;
   bool is_repeated = false;  // a target may have received the dead letter before
-  bool is_shared = false;    // it was routed to more than one target
+  bool is_shared = false;    // the dead letter was routed to more than one target
 };
 
 // Stores consecutive positions as one run, so a backlog that expires or overflows needs almost no memory.
@@ -32,7 +32,7 @@ class DeadList {
   bool empty() const { return size_ == 0; }
   std::size_t size() const { return size_; }
   const Ring<Run>& runs() const { return runs_; }
-  // An upper bound that does not depend on when the array last grew.
+  // An upper bound of the list's memory that does not depend on when the array last grew.
   std::size_t record_bytes() const { return 2 * runs_.size() * sizeof(Run); }
 
   // front() and pop_front() require: not empty.

@@ -25,7 +25,7 @@ namespace warren::broker {
 // is in flight: the service has taken it, and must park or end it. The message is finished with its last claim.
 class DeadMessages {
  public:
-  // Messages without a route are parked for this target.
+  // The pseudo-target under which unroutable messages are parked.
   static constexpr QueueId kNoRoute{};
 
   // How a claim has ended, for the queue's counters.
@@ -38,26 +38,27 @@ class DeadMessages {
   bool empty() const { return size_ == 0; }
   // The number of messages that the queue has added and not removed.
   std::size_t size() const { return size_; }
-  // Without those that purge() has removed, which stay in their lists until the service reaches them.
+  // The number of messages, excluding those that purge() has removed, which stay in their lists until the service
+  // reaches them.
   std::size_t unpurged() const { return size_ - std::min(size_, purged_); }
-  // The size of their bodies. A message that is removed while it is paged out counts with the mean size.
+  // The total body size of the messages. A message that is removed while it is paged out counts with the mean size.
   std::uint64_t body_bytes() const { return body_bytes_; }
   std::size_t waiting() const { return waiting_.size(); }
   std::size_t parked_for(QueueId target) const;
   bool has_parked() const { return !parked_.empty(); }
   const std::map<QueueId, DeadList>& parked() const { return parked_; }
-  // The memory that the messages use even if all are paged out: those that are routed, and all.
+  // The memory that the records use even if all bodies are paged out: for the routed messages only, and for all.
   std::size_t routed_record_bytes() const;
   std::size_t record_bytes() const { return waiting_.record_bytes() + routed_record_bytes(); }
-  // An estimate of the size of the waiting messages that have died before.
+  // An estimate of the size of the waiting messages that were dead-lettered before.
   std::size_t recurring_bytes() const { return recurring_bytes_; }
 
-  // What the service knows about the queue.
+  // The dead-letter service's view of the queue.
   struct Status {
     bool is_full = false;          // the records exceed their limit, so the queue should avoid adding messages
     bool may_end_soon = false;     // the queue may be deleted, which loses the messages that are paged out
     QueueId late_target = {};      // a target that has not answered a publish in time, or none
-    Instant stuck_since = kNever;  // since when some message has been parked or late
+    Instant stuck_since = kNever;  // since when a message has been parked or late
   };
   Status status;
 
@@ -85,8 +86,8 @@ class DeadMessages {
   // Whether the service has enough to do, so that the queue need not read more messages only to add them.
   bool is_behind() const;
   // Whether the bodies count toward the larger threshold for unacked messages, instead of that for ready ones. That is
-  // so while paging them out would lose them, and while messages that were rejected out of order are leaving, because
-  // reading those again is slow.
+  // the case while paging them out would lose them, and while messages that were rejected out of order are leaving,
+  // because reading those again is slow.
   bool counts_as_unacked() const;
   // See DeadBodies::page_out(). The first `kept_bytes` of the waiting messages stay.
   DeadBodies::Surplus page_out(std::size_t bytes_max, std::size_t kept_bytes);
@@ -98,25 +99,26 @@ class DeadMessages {
 
   // Handles the event of end_batch(). `is_uncertain`: a mirror may have taken over without knowing of these deaths.
   void on_replicated(std::uint64_t ticket, bool is_uncertain);
-  // Lets the service take all waiting messages, when no queue can announce them.
+  // Makes all waiting messages available to the service. Used when no queue is left to announce them.
   void release_all() { unreplicated_ = 0; }
   bool can_take_waiting() const { return waiting_.size() > unreplicated_; }
 
   struct Next {
     DeathReason reason = DeathReason::rejected;
-    MessageRef message = {};  // null: it is paged out, or gone
+    MessageRef message = {};  // null if the message is paged out or gone
     bool is_paged_out = false;
   };
   // Returns the first waiting message, or the first one that is parked for `target`. If it is paged out, the next
-  // request_chunks() reads it, and for a target `count` messages in all. Requires: there is one that can be taken.
+  // request_chunks() reads it; for a target, it reads `count` messages in total. Requires: such a message exists and
+  // can be taken.
   Next next(std::optional<QueueId> target = {}, std::size_t count = 1);
   // Whether the chunk that next() has missed for the target is still to be requested.
   bool needs_chunks(QueueId target) const { return needed_targets_.contains(target); }
-  // Puts the claim of that message in flight, and returns the message.
+  // Puts the claim of the message that next() refers to in flight, and returns the message.
   DeadMessage take(std::optional<QueueId> target = {});
-  // Adds claims in flight to a message that has one.
+  // Adds `count` claims in flight to a message that already has one.
   void add_claims(Position position, std::size_t count);
-  // Each of these ends a claim in flight, or parks it after or before the others for that target.
+  // These functions end a claim in flight, or park it after or before the other claims for that target.
   void end_claim(Position position, Outcome outcome);
   void park(const DeadMessage& dead, QueueId target);
   void park_first(const DeadMessage& dead, QueueId target);
@@ -139,12 +141,12 @@ class DeadMessages {
   std::uint64_t body_bytes_ = 0;
   std::size_t parked_bytes_ = 0;  // the record_bytes() of parked_
   std::size_t recurring_bytes_ = 0;
-  std::uint64_t added_ = 0;       // all calls of add(); an event has this count as its ticket
+  std::uint64_t added_ = 0;       // number of add() calls; events carry it as their ticket
   std::uint64_t announced_ = 0;   // added_ at the last end_batch()
-  std::size_t unreplicated_ = 0;  // the last messages of waiting_, of whose death the mirrors may not know
+  std::size_t unreplicated_ = 0;  // trailing messages of waiting_ whose death the mirrors may not know of
   std::size_t uncertain_ = 0;     // the first messages of waiting_, which count as repeated
   bool needs_waiting_ = false;
-  std::map<QueueId, std::size_t> needed_targets_;  // with the number of messages to read
+  std::map<QueueId, std::size_t> needed_targets_;  // number of messages to read for each target
 };
 
 }  // namespace warren::broker

@@ -20,7 +20,7 @@ class UpcomingDead {
   void look_ahead(const DeadList& list, std::size_t message_bytes);
   // Returns the upcoming positions at first..last, for a chunk that has been read.
   std::vector<Position> on_chunk_read(Position first, Position last);
-  // Call when a message is no longer dead.
+  // Forgets a position. Call it when the message is no longer dead.
   void erase(Position position);
 
  private:
@@ -34,7 +34,7 @@ class UpcomingDead {
 
   std::vector<Entry> entries_;  // by position
   std::size_t erased_ = 0;
-  std::size_t reads_owed_ = 0;  // before the next look_ahead() may replace the entries
+  std::size_t reads_owed_ = 0;  // chunk reads left before look_ahead() may replace the entries
 };
 
 }  // namespace warren::broker

@@ -31,7 +31,7 @@ class DelayedMessages final : public QueueMessages {
   std::uint64_t size() const { return size_; }
   // The estimated total body size. Removing a paged-out message subtracts the mean size, because its own is unknown.
   std::uint64_t body_bytes() const { return body_bytes_; }
-  // Null: no message is due.
+  // The due messages, or null if there are none.
   DeadMessages* due() const { return due_.get(); }
   // An upper bound on how long the earliest message has been overdue; zero if no message is due.
   std::int64_t overdue_ms() const;
@@ -41,8 +41,8 @@ class DelayedMessages final : public QueueMessages {
   // The time from which make_next_due() may be called. kNever: no message is waiting in memory, an earlier one must
   // first be read from disk, or enough are due already.
   Instant next_due() const;
-  // Adds the next message to due(). It counts as repeated if it has a position below `own_from`, and is due by
-  // `repeated_until`.
+  // Moves the next message to due(). The message counts as repeated if its position is below `own_from`, and it is due
+  // by `repeated_until`.
   void make_next_due(Position own_from, Instant repeated_until);
   // Removes the finished due messages, and offers the new ones to the service. Requires: due() is not null.
   void end_due_batch(bool in_wal, QueueEffects& effects);
@@ -69,7 +69,8 @@ class DelayedMessages final : public QueueMessages {
   const SenderTable* senders() const override { return storage_->senders(); }
   Now stored_time(const Now& now) const override { return storage_->stored_time(now); }
   void record_clock(const Now& now, WalRecordWriter& wal) override { storage_->record_clock(ref_.id, now, wal); }
-  // Messages that were read because they are due soon count as unacked, so that a backlog does not push them out.
+  // The memory in use. Messages that were read because they are due soon count as unacked, so that a backlog does not
+  // push them out.
   MemoryUse memory() const override {
     return {.ready_bytes = unstored_bytes_ + (due_ == nullptr ? 0 : due_->bodies().bytes()),
             .unacked_bytes = read_bytes_,
@@ -92,12 +93,12 @@ class DelayedMessages final : public QueueMessages {
   using ByPosition = std::map<Position, QueuedMessage>;
 
   static DueKey key_of(const QueuedMessage& queued) { return {queued.deadline, Position{queued.position}}; }
-  // Null: the message is not in memory.
+  // Returns the message, or null if it is not in memory.
   const QueuedMessage* find(Position position) const;
   bool is_due(Position position) const;
   // Requires: is_due(position).
   void unmark_due(Position position);
-  // Whether a message at first..last is due, or one next to them.
+  // Whether a message in or adjacent to first..last is due.
   bool may_have_due(Position first, Position last) const;
   const QueuedMessage& insert(ByPosition& into, QueuedMessage queued);
   void erase_from_memory(const QueuedMessage& queued);

@@ -24,8 +24,8 @@ class ChunkWriter {
   // the queue has no dead messages. Requires: ascending positions.
   std::vector<ColdRange> page_out(Priority priority, std::vector<QueuedMessage> batch, const DeadMessages* dead,
                                   const Now& now);
-  // Writes messages, grouped by priority level, to new chunks until about bytes_max are written. Returns false if
-  // unwritten messages remain. Requires: none of the messages is in a chunk yet.
+  // Writes messages, grouped by priority, to new chunks until about bytes_max are written. Returns false if unwritten
+  // messages remain. Requires: none of the messages is in a chunk yet.
   bool write(std::vector<std::vector<StoredMessage>>& by_priority, std::size_t bytes_max, std::size_t chunk_bytes);
 
  private:

@@ -5,7 +5,8 @@
 
 namespace warren::broker {
 
-// Its functions take the queue's messages as a parameter, because storing a reference would make every queue larger.
+// Drops or dead-letters the messages that die. The functions take the queue's messages as a parameter, because storing
+// a reference would make every queue larger.
 class DeadLettering {
  public:
   explicit DeadLettering(const QueueSettings& settings)

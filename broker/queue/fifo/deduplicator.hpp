@@ -19,7 +19,8 @@ class Deduplicator {
  public:
   explicit Deduplicator(const DeduplicationSettings& settings) { apply_settings(settings, 0); }
 
-  // Existing keys stay valid if only the limits of the window change. `next_position`: of the queue's next message.
+  // Applies new settings. Existing keys stay valid if only the limits of the window change. `next_position` is the
+  // position of the queue's next message.
   void apply_settings(const DeduplicationSettings& settings, Position next_position);
 
   struct Verdict {
@@ -33,7 +34,8 @@ class Deduplicator {
                 bool awaits_claims = false);
   // Whether doubt_acks() has yet to be called with the last position that a former owner or process has delivered.
   bool is_new() const { return !doubtful_through_; }
-  // Clients may have acknowledged the messages up to this position, although the queue has not received the acks.
+  // Records that clients may have acknowledged the messages up to this position, although the queue has not received
+  // the acks.
   void doubt_acks(Position last) { doubtful_through_ = std::max(doubtful_through_.value_or(0), last); }
   // Expires the keys that are outside the window, or that belong to another mode or source.
   void trim(KeyTable& keys, const Now& now) const;
@@ -46,7 +48,8 @@ class Deduplicator {
  private:
   // Returns none if the message has no key, or an empty one.
   std::optional<KeyDigest> digest_of(const Message& message) const;
-  // Whether the publish may be meant to follow the message with this key, which is gone or about to go.
+  // Whether the publish may be a successor, and not a duplicate, of the message with this key, which is gone or about
+  // to go.
   bool may_succeed(const DeduplicationKey& original, const Enqueue& publish, const UnackedMessages& unacked,
                    Instant now) const;
   // Keys that were accepted at this time or earlier are outside the window.

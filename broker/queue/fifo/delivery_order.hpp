@@ -39,8 +39,8 @@ class DeliveryOrder {
   }
 
   // Upper bounds of the positions that clients may have received.
-  Position last_ = 0;  // for level 0, the only level of a queue without priorities
-  std::unique_ptr<std::vector<Position>> last_by_priority_;  // for levels 1 and higher; null without priorities
+  Position last_ = 0;  // for priority 0, the only one in a queue without priorities
+  std::unique_ptr<std::vector<Position>> last_by_priority_;  // for priorities from 1 on; null without priorities
 };
 
 }  // namespace warren::broker

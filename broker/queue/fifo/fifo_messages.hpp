@@ -32,7 +32,7 @@ class FifoMessages final : public QueueMessages {
   const ReadyMessages& ready() const { return ready_; }
   UnackedMessages& unacked() { return unacked_; }
   const UnackedMessages& unacked() const { return unacked_; }
-  // Null: there are no dead messages.
+  // The dead messages, or null if there are none.
   DeadMessages* dead() const { return dead_.get(); }
   // Whether the queue should avoid making more dead messages; see DeadMessages::Status.
   bool has_too_many_dead() const { return dead_ != nullptr && dead_->status.is_full; }
@@ -70,8 +70,7 @@ class FifoMessages final : public QueueMessages {
   void record_consumer_nodes(const std::vector<NodeId>& nodes) {
     if (storage_ != nullptr) storage_->set_consumer_nodes(nodes);
   }
-  // Whether this message or a later one of its priority level was recorded as delivered. For rules that count
-  // deliveries.
+  // Whether this message or a later one of its priority was recorded as delivered. For rules that count deliveries.
   bool was_delivered(Priority priority, Position position) const {
     return storage_ != nullptr && storage_->was_delivered(priority, position);
   }
@@ -128,10 +127,10 @@ class FifoMessages final : public QueueMessages {
   QueueContents take_contents();
   // Sets whether the queue has consumers. If it does, paging leaves the next messages to deliver in memory.
   void set_consumed(bool consumed) { consumed_ = consumed; }
-  // Which ready messages the queue needs in memory now to make progress. Their priority levels are not evicted.
+  // Which ready messages the queue needs in memory now to make progress. Their priorities are not evicted.
   enum class Demand : std::uint8_t { none, next_message, all_levels };
   void set_demand(Demand demand) { demand_ = demand; }
-  // Allows evicted priority levels to load their first message again, for example because the settings changed.
+  // Allows evicted priorities to load their first message again, for example because the settings changed.
   void end_evictions();
   struct ReadAhead {
     std::size_t bytes = 0;
@@ -179,7 +178,7 @@ class FifoMessages final : public QueueMessages {
   }
   template <class Function>
   void for_each_ready(Function&& visit) const;
-  // Includes the dead messages at first..last.
+  // Visits the unacked messages at first..last, including the dead ones.
   template <class Function>
   void for_each_unacked(Function&& visit, Position first = 0, Position last = ~Position{0}) const;
   void record_ready_removed(Priority priority);
@@ -191,8 +190,8 @@ class FifoMessages final : public QueueMessages {
   // ---- ready messages (ready_paging.cpp) ----
 
   bool is_demanded(Priority priority) const;
-  // Drops all ready messages of a priority level from memory, and returns the bytes freed. Requires: each of these
-  // messages is in a chunk that the store has written.
+  // Drops all ready messages of a priority from memory, and returns the bytes freed. Requires: each of these messages
+  // is in a chunk that the store has written.
   std::size_t evict_stored(Priority priority, const Now& now, std::vector<ChunkWrite>& writes);
   // Removes the messages at first..last that a loaded chunk should have contained but did not. Otherwise they would be
   // reported as lost again after a restart.
@@ -206,8 +205,8 @@ class FifoMessages final : public QueueMessages {
                                 std::vector<ChunkWrite>& writes);
   std::size_t page_out_range(Position first, Position last, std::size_t chunk_bytes, const Now& now,
                              std::vector<ChunkWrite>& writes);
-  // Drops the unacked and requeued messages at first..last from memory if may_leave(level, const
-  // QueuedMessage&) returns that a stored chunk contains them. Returns the bytes freed.
+  // Drops the unacked and requeued messages at first..last from memory if may_leave(priority, const QueuedMessage&)
+  // returns that a stored chunk contains them. Returns the bytes freed.
   template <class MayLeave>
   std::size_t drop_from_memory(Position first, Position last, MayLeave&& may_leave);
   void drop_stored(Priority priority, Position chunk);

@@ -65,8 +65,7 @@ bool FifoQueue::begin_last_deliveries(const Now& now, QueueEffects& effects) {
 void FifoQueue::end_batch(const Now& now, QueueEffects& effects) {
   if (begin_last_deliveries(now, effects) || blocked_by_ != Blocker::none) {
     blocked_by_ = Blocker::none;
-    // Messages that expired while they were unacked must not be delivered again (docs/reference/conformance.md, line
-    // 243).
+    // Messages that expired while they were unacked must not be delivered again.
     discard_expired_if_room(now.instant_ms, effects);
     deliver_ready(now, effects);
   }

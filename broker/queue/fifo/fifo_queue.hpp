@@ -114,7 +114,7 @@ class FifoQueue final : public Queue {
   // Confirms the publish if it is a duplicate. Requires: the queue deduplicates.
   Deduplicator::Verdict deduplicate(const Enqueue& enqueue, const Now& now, QueueEffects& effects);
   void add_key(DeduplicationKey key, const QueuedMessage& queued, const Now& now, QueueEffects& effects);
-  // Removes the keys that the present settings do not need. Requires: the queue has a key table.
+  // Removes the keys that the current settings do not need. Requires: the queue has a key table.
   void trim_keys(const Now& now, const QueueEffects& effects);
 
   // ---- deliveries ----

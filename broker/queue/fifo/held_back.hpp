@@ -1,4 +1,4 @@
-// The held-back messages of a FIFO queue: they are not delivered to any client, but may not be delivered yet either.
+// The held-back messages of a FIFO queue: no client holds them, but they must not be delivered yet.
 //
 // A delivery rule takes such a message out of the ready messages, so that later messages can pass it, and releases it
 // later. Clients and operators still see it as a ready message.

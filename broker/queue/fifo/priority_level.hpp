@@ -37,7 +37,7 @@ struct ColdRange {
   std::vector<QueuedMessage> messages = {};
 };
 
-// A view of the chunk index that is restricted to one priority level.
+// A view of the chunk index that is restricted to one priority.
 struct LevelChunks {
   const ChunkIndex* index = nullptr;  // null: no message is paged out
   Priority priority = 0;

@@ -99,7 +99,8 @@ void ReadyMessages::Levels::mark_occupied(std::size_t priority) {
 void ReadyMessages::Levels::unmark_if_empty(std::size_t priority) {
   if (!by_priority[priority].empty()) return;
   occupied[priority / 64] &= ~(std::uint64_t{1} << (priority % 64));
-  // An empty level keeps its arrays for the next messages. No limit counts that memory, so only a few levels may.
+  // An empty priority level keeps its arrays for the next messages. No limit counts that memory, so only a few levels
+  // may.
   constexpr std::size_t kLevelsWithSpareArraysMax = 4;
   if (by_priority.size() > kLevelsWithSpareArraysMax) by_priority[priority].clear();
 }

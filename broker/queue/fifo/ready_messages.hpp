@@ -37,7 +37,7 @@ class ReadyMessages {
     if (levels_ == nullptr) return single_level_.push(std::move(queued));
     levels_->occupy_level_of(*queued.message).push(std::move(queued));
   }
-  // Returns a message, which may be paged out, to its original position. Requires: it was popped from this level.
+  // Returns a message, which may be paged out, to its original position. Requires: it was popped from this priority.
   void requeue(Priority priority, RequeuedMessages::Entry entry);
 
   // Whether the next message is in memory.
@@ -52,18 +52,18 @@ class ReadyMessages {
   QueuedMessage pop() {
     return count_out(levels_ == nullptr ? single_level_.pop() : levels_->pop_from(levels_->highest()));
   }
-  // Removes and returns the first message of one priority level. Requires: that message is in memory.
+  // Removes and returns the first message of one priority. Requires: that message is in memory.
   QueuedMessage pop(Priority priority) {
     return count_out(levels_ == nullptr ? single_level_.pop() : levels_->pop_from(priority));
   }
-  // Removes and returns an expired message from the head of any priority level. Messages expire only at a head.
+  // Removes and returns an expired message from the head of any priority. Messages expire only at a head.
   std::optional<QueuedMessage> pop_expired(Instant now);
-  // Returns the earliest expiry deadline among the first messages of all priority levels, or kNever.
+  // Returns the earliest expiry deadline among the first messages of all priorities, or kNever.
   Instant next_deadline() const {
     if (empty()) return kNever;
     return levels_ == nullptr ? single_level_.next_deadline() : levels_->next_deadline();
   }
-  // Removes and returns the listed messages from the priority level chunks.level. See PriorityLevel::take().
+  // Removes and returns the listed messages of the priority that `chunks` selects. See PriorityLevel::take().
   std::vector<QueuedMessage> take(std::span<const Removal> removals, LevelChunks chunks);
   // Removes all messages. If `dropped` is not null, they are moved there to be freed later; otherwise they are freed
   // now.
@@ -75,7 +75,7 @@ class ReadyMessages {
     if (levels_ == nullptr) return 0;
     return static_cast<Priority>(std::min<std::size_t>(message.traits().priority, levels_->by_priority.size() - 1));
   }
-  // The level of the next message. Requires: not empty.
+  // The priority of the next message. Requires: not empty.
   Priority next_priority() const { return levels_ == nullptr ? 0 : static_cast<Priority>(levels_->highest()); }
   std::size_t level_count() const { return levels_ == nullptr ? 1 : levels_->by_priority.size(); }
   // Whether so many priorities have messages that a batch of small messages has only a few for each one's chunks.
@@ -87,7 +87,7 @@ class ReadyMessages {
     return levels_ == nullptr ? single_level_ : levels_->by_priority[priority];
   }
   MessageTotals in_memory() const;
-  // Appends ranges of paged-out messages that were found during recovery. Requires: the priority level exists.
+  // Appends ranges of paged-out messages that were found during recovery. Requires: the queue supports this priority.
   void restore_cold(Priority priority, std::vector<ColdRange> runs);
   // Restores the messages of a loaded chunk, and returns those that are lost. See PriorityLevel::on_chunk_loaded().
   PriorityLevel::MissingMessages on_chunk_loaded(Priority priority, Position chunk, Position chunk_last,

@@ -9,7 +9,7 @@
 namespace warren::broker {
 namespace {
 
-// Bytes of all levels that stay in memory for consumers.
+// Bytes of all priorities that stay in memory for consumers.
 constexpr std::size_t kFrontKeptBytes = 64 << 10;
 // So many chunks of dead messages stay in memory for the dead-letter service, which reads them together.
 constexpr std::size_t kDeadChunksKept = 16;
@@ -39,7 +39,7 @@ std::size_t FifoMessages::page_out(std::size_t bytes_max, std::size_t chunk_byte
       memory_bytes_ -= hot_before - priority.in_memory().bytes;
     }
     if (priority.available()) head_bytes += priority.head().message->footprint_bytes();
-    // Requeued messages go last, because they are delivered before the rest of the level.
+    // Requeued messages go last, because they are delivered before the rest of their priority.
     if (taken < bytes_max) taken += page_out_requeued(at, bytes_max - taken, chunk_bytes, now, writes);
   }
   // Without consumers, long first messages need not wait until memory is scarce.
@@ -152,7 +152,7 @@ bool FifoMessages::request_chunks(const ReadAhead& ahead, std::vector<ChunkReque
     priority.read_ahead(requeued_front_bytes(), ahead.wanted ? ahead.bytes : 1, chunk_of, [&](Position chunk) {
       loads.push_back({ref_, at, chunk});
     });
-    // Lower levels wait until this one is loaded. Only limits may need their messages earlier.
+    // Lower priorities wait until this one is loaded. Only limits may need their messages earlier.
     if (ahead.wanted && !ahead.limited) return left_out;
   }
   return left_out;

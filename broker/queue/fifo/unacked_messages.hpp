@@ -33,7 +33,7 @@ struct UnackedMessage {
   QueuedMessage queued;     // queued.message is null if the message is paged out
   ConsumerHandle consumer;  // none: delivered by basic.get
   ConsumerChannel channel;
-  // body_bytes and level are set only if the message is paged out.
+  // `body_bytes` and `priority` are set only if the message is paged out.
   std::uint32_t body_bytes = 0;
   Priority priority = 0;
 };
@@ -76,7 +76,7 @@ class UnackedMessages {
   // Returns the next positions to page out, covering about `bytes`. Pages are chosen round-robin, starting with the
   // oldest. Requires: has_in_memory().
   Span next_in_memory(std::size_t bytes);
-  // Drops messages at first..last from memory. visit(const QueuedMessage&) returns the priority level of a message, or
+  // Drops messages at first..last from memory. visit(const QueuedMessage&) returns the priority of a message, or
   // nullopt if it must stay in memory. Returns the bytes freed. Requires: the range has at most kSpanMax positions.
   template <class Visit>
   std::size_t page_out(Position first, Position last, Visit&& visit);

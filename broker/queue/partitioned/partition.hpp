@@ -22,7 +22,7 @@ namespace warren::broker {
 
 class Partition final : public DeliveryRule {
  public:
-  // The limit on parked messages, which are set aside during a slot hand-over so that messages with other keys can
+  // The limit on parked messages, which are held back during a slot hand-over so that messages with other keys can
   // pass. Beyond this number, such messages stay at the head of the partition and block it.
   static constexpr std::size_t kParkedMax = 65'536;
 
@@ -87,7 +87,7 @@ class Partition final : public DeliveryRule {
   // Finds the slot that receives the majority of the messages, in constant memory (Boyer and Moore, 1981).
   struct MajorityVote {
     Slot candidate = 0;
-    std::uint32_t lead = 0;  // at most the votes for the candidate
+    std::uint32_t lead = 0;  // a lower bound of the candidate's votes
     std::uint32_t votes = 0;
 
     void add(Slot slot);

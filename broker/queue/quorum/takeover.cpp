@@ -18,7 +18,7 @@ Position head_position(const PriorityLevel& priority) {
 }  // namespace
 
 void Takeover::collect() {
-  // A queue without mirrors gets a new epoch only by a restart. Sessions give up its deliveries then, so no Reclaim
+  // A queue without mirrors gets a new epoch only by a restart. Sessions abandon its deliveries then, so no Reclaim
   // would come.
   is_collected_ |= !messages_.is_mirrored();
   is_reading_ = false;
@@ -27,7 +27,7 @@ void Takeover::collect() {
   is_collected_ = !is_reading_;
 }
 
-// The messages of a level are delivered in order, so the first one that was not ends the search.
+// The messages of one priority are delivered in order, so the first undelivered one ends the search.
 bool Takeover::collect_level(Priority priority) {
   const PriorityLevel& ready = messages_.ready().priority(priority);
   for (; !ready.empty() && collected_ < kMessagesMax; ++collected_) {

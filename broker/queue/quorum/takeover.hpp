@@ -66,7 +66,7 @@ class Takeover {
   void check_invariants() const;
 
  private:
-  // Does the work of collect() for one priority level. Returns false if it must wait for a chunk to be read.
+  // Does the work of collect() for one priority. Returns false if it must wait for a chunk to be read.
   bool collect_level(Priority priority);
   // Assigns the unclaimed messages in `ranges` to the channel, as unacked, and returns their number.
   std::size_t assign(std::span<const PositionRange> ranges, const ConsumerChannel& channel, ConsumerHandle handle);

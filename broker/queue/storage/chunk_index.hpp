@@ -50,7 +50,7 @@ class ChunkIndex {
   bool empty() const { return chunks_.empty(); }
   std::size_t size() const { return chunks_.size(); }
 
-  // Adds a chunk whose write is being requested. Requires: it overlaps no other chunk of its priority level.
+  // Adds a chunk whose write is being requested. Requires: it overlaps no other chunk of its priority.
   void put(const ChunkWrite& write);
   // Adds a recovered chunk, or erases it if all its messages are removed.
   void put(const ChunkMeta& meta);
@@ -72,7 +72,7 @@ class ChunkIndex {
   // Returns the position of the first remaining message at or after `from`, within the chunk that spans `from`. Returns
   // `from` if there is no such message.
   Position first_live(Priority priority, Position from) const;
-  // Returns the first position of the next chunk of the level that begins above this position.
+  // Returns the first position of the next chunk of this priority that begins above this position.
   std::optional<Position> next_first(Priority priority, Position position) const;
 
   // Removes a message from its chunk. Does nothing if it is in none.
@@ -108,7 +108,7 @@ class ChunkIndex {
   void for_each(Visit&& visit) const {
     for (const auto& [start, chunk] : chunks_) visit(start.first, start.second, chunk);
   }
-  // Returns the first chunk at or after `start` for which wanted(level, first position, chunk) is true.
+  // Returns the first chunk at or after `start` for which wanted(priority, first position, chunk) is true.
   template <class Wanted>
   std::optional<std::pair<Priority, Position>> find_from(std::pair<Priority, Position> start, Wanted&& wanted) const {
     for (auto at = chunks_.lower_bound(start); at != chunks_.end(); ++at)

@@ -7,7 +7,7 @@
 namespace warren::broker {
 namespace {
 
-// Returns whether a chunk of the level that is not `gone` spans the position.
+// Returns whether a chunk of this priority that is not `gone` spans the position.
 bool spanned(const std::vector<ChunkMeta>& chunks, Priority priority, Position position) {
   const auto after = std::ranges::upper_bound(chunks, std::pair(priority, position), {}, [](const ChunkMeta& meta) {
     return std::pair(meta.key.priority, meta.key.first);
@@ -35,7 +35,7 @@ QueueContents load_contents(RecoveredQueue recovered, std::size_t levels, const 
   storage.restore_delivered(std::move(recovered.meta.delivered));
   if (recovered.meta.offsets) storage.track_offsets() = *std::move(recovered.meta.offsets);
   for (const ChunkMeta& meta : recovered.chunks) {
-    // The number of levels of a queue never changes, so a chunk of a higher level belongs to an earlier queue.
+    // The number of priorities of a queue never changes, so a chunk of a higher priority belongs to an earlier queue.
     if (meta.key.priority < levels) storage.chunks().put(meta);
   }
   // A mirror may have stored the count of a message that was removed before it arrived.
@@ -69,7 +69,7 @@ void mark_redelivered(QueueContents& contents, std::size_t levels, Epoch last) {
     contents.storage->on_delivered(static_cast<Priority>(priority), end - 1, false);
 }
 
-// If the other side of a split brain wins, it removes the messages of contested epochs that it has never received.
+// If the other side of a split brain wins, it removes the messages up to the last split epoch that it never received.
 // Their publishers have had no confirm, and their retries must be accepted as new messages, which are republished.
 void check_keys(QueueContents& contents, Epoch last_split_epoch) {
   KeyTable* const keys = contents.storage == nullptr ? nullptr : contents.storage->keys();
@@ -80,7 +80,7 @@ void check_keys(QueueContents& contents, Epoch last_split_epoch) {
   for (const QueuedMessage& queued : contents.messages) append_position(queued.position, ranges);
   const PositionSet messages = PositionSet::from_ranges(std::move(ranges));
   keys->keep_only_for(messages);
-  // A replica with a later stamp has passed this point before, or has caught up with one that has.
+  // A replica with a later version has passed this point before, or has caught up with one that has.
   if (!last_split_epoch || contents.replica.version.epoch > last_split_epoch) return;
   const PositionSet doubtful = messages.below(first_position(Epoch(last_split_epoch.value + 1)))
                                    .without(messages.below(contents.replicated_end));

@@ -36,7 +36,7 @@ constexpr Epoch epoch_of(Position position) { return Epoch(position == 0 ? 0 : (
 // The maximum number of positions that one chunk may span. The chunk's metadata contains one bit per position.
 inline constexpr Position kChunkSpanMax = 1 << 16;
 
-// Returns the priority level of a message in a queue that has `levels` priority levels.
+// Returns the priority of a message in a queue that supports `levels` priorities.
 inline Priority priority_of(const Message& message, std::size_t levels) {
   return static_cast<Priority>(std::min<std::size_t>(message.traits().priority, levels - 1));
 }
@@ -55,7 +55,7 @@ struct QueueContents {
   Position replicated_end = 0;
 };
 
-// Converts a queue that was recovered from disk into QueueContents. `levels`: its number of priority levels.
+// Converts a queue that was recovered from disk into QueueContents. `levels`: its number of priorities.
 QueueContents load_contents(RecoveredQueue recovered, std::size_t levels, const Now& now);
 
 // Flags all messages that were published in the epochs up to and including `last` as redelivered.
@@ -65,12 +65,13 @@ void mark_redelivered(QueueContents& contents, std::size_t levels, Epoch last);
 // those whose messages the end of a split brain could remove. For `last_split_epoch`, see EpochHistory.
 void check_keys(QueueContents& contents, Epoch last_split_epoch);
 
-// Appends the positions of the messages left in all chunks for which wanted(level, first position) is true.
+// Appends the positions of the messages left in all chunks for which wanted(priority, first position) is true.
 template <class Wanted>
 void append_live_positions(const ChunkIndex& chunks, const Wanted& wanted, std::vector<PositionRange>& ranges);
 
 // Creates one chunk that starts at messages[at], holds about chunk_bytes and spans at most kChunkSpanMax positions.
-// Returns the number of messages taken. Requires: no existing chunk of the level spans the position of messages[at].
+// Returns the number of messages taken. Requires: no existing chunk of this priority spans the position of
+// messages[at].
 std::size_t write_chunk(ChunkIndex& chunks, const ChunkKey& priority, std::vector<StoredMessage>& messages,
                         std::size_t at, std::size_t chunk_bytes, std::vector<ChunkWrite>& writes);
 

@@ -17,7 +17,7 @@ namespace warren::broker {
 using KeyDigest = std::array<std::uint8_t, 20>;
 
 struct DeduplicationKey {
-  Position position = 0;  // of the message that was accepted with the key
+  Position position = 0;  // position of the message that was accepted with the key
   Instant time = 0;       // on this node's clock: when the message was accepted, or with `is_deadline`, when it expires
   KeyDigest digest = {};
   bool is_persistent = false;  // the message is persistent, so a durable queue stores the key

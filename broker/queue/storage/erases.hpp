@@ -10,8 +10,8 @@
 namespace warren::broker {
 
 // Moves keys from `waiting` to `erases` if their chunks may overlap a chunk in `writes`. The store must apply these
-// erases and writes in one transaction: recovery requires that the chunks of a level do not overlap, and a later erase
-// would delete a new chunk with the same key.
+// erases and writes in one transaction: recovery requires that the chunks of one priority do not overlap, and a later
+// erase would delete a new chunk with the same key.
 inline void take_overlapping(std::vector<ChunkKey>& waiting, const std::vector<ChunkWrite>& writes,
                              std::vector<ChunkKey>& erases) {
   if (waiting.empty() || writes.empty()) return;

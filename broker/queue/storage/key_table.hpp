@@ -16,8 +16,8 @@
 
 namespace warren::broker {
 
-// Keeps keys in the order of their messages' positions, so the oldest key is always at the front. The table decides
-// nothing: the owner's Deduplicator does, and a mirror applies the owner's records.
+// Keeps keys in the order of their messages' positions, so the oldest key is always at the front. The table makes no
+// decisions: the owner's Deduplicator makes them, and a mirror applies the owner's records.
 //
 // A key must never outlive a message that was lost, because the publisher's retry would then be dropped. Keys leave in
 // three ways:
@@ -35,7 +35,7 @@ class KeyTable {
   bool empty() const { return entries_.empty(); }
   std::size_t size() const { return entries_.size() - gaps_; }
   std::size_t heap_bytes() const { return entries_.size() * kKeyBytes; }
-  // Both require that the table is not empty.
+  // oldest() and newest() require that the table is not empty.
   const DeduplicationKey& oldest() const { return entries_.front().key; }
   const DeduplicationKey& newest() const { return entries_.back().key; }
   PositionSet positions() const;
@@ -50,13 +50,13 @@ class KeyTable {
   // Adds keys, and replaces those at the same positions. Writes no record. Requires: the positions are strictly
   // ascending.
   void add(std::span<const DeduplicationKey> keys);
-  // Requires: the table is not empty.
+  // Expires the oldest key. Requires: the table is not empty.
   void expire_oldest();
   void expire_through(Position last);
   // Expires the `count` oldest keys before their time, to free memory. Requires: count <= size().
   void evict(std::size_t count, const Now& now);
   void forget(PositionRange range);
-  // The messages at first..last have left the queue.
+  // Called when the messages at first..last have left the queue.
   void on_removed(Position first, Position last) {
     if (without_window_ != 0) end_with_messages(first, last);
   }
@@ -96,21 +96,21 @@ class KeyTable {
   void make_gap(Entry& entry);
   void erase_gaps();
   void build_index();
-  // The keys of transient messages have other buckets than those of persistent ones, because a search for the latter
-  // would have to pass any number of them.
+  // Returns the bucket for a digest. Keys of transient and persistent messages use separate buckets, because a search
+  // for a persistent key could otherwise pass any number of transient ones.
   Bucket& bucket_of(const KeyDigest& digest, bool is_persistent);
   // Returns the newest entry of that kind, as find() does. Unlinks the gaps that it passes.
   const Entry* find_among(bool is_persistent, const KeyDigest& digest, Instant time);
   // Makes the entry with this number the newest one of its bucket.
   void link(Entry& entry, Number number);
 
-  Entries entries_;                 // strictly ascending by position; the first and the last one are no gaps
+  Entries entries_;                 // strictly ascending by position; the first and the last one are not gaps
   std::size_t gaps_ = 0;            // the number of entries that are gaps
   std::size_t without_window_ = 0;  // the number of keys that end with their messages
   // The entries of a bucket form a chain, newest first. A chain ends at a number that is not in the table, so removing
   // the oldest entry needs no update (as in the hash chains of zlib). Empty: there is no index.
   std::vector<Bucket> buckets_;
-  std::array<bool, 2> has_linked_ = {};  // keys of transient and of persistent messages, since the index was built
+  std::array<bool, 2> has_linked_ = {};  // whether transient and persistent keys were linked since the index was built
   Number first_number_ = 1;              // the number of the first entry
   std::uint64_t multiplier_ = 1;         // odd and secret, so that no client can fill one bucket
   // What the next flush() records.

@@ -35,7 +35,7 @@ class QueueMessages {
   virtual ~QueueMessages() = default;
 
   QueueRef ref() const { return ref_; }
-  // The number of priority levels, which never changes.
+  // The number of priorities, which never changes.
   virtual std::size_t levels() const = 0;
   // Takes over contents from recovery, a mirror or an earlier epoch. Requires: there are no messages yet.
   virtual void load(QueueContents contents) = 0;

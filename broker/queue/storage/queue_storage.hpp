@@ -29,9 +29,9 @@ class QueueStorage {
     chunks_.remove_range(priority, first, last, [](Position) {});
     record_removed(first, last, in_wal);
   }
-  // Records that all messages of one priority level in the paged-out range first..last were permanently removed.
+  // Records that all messages of one priority in the paged-out range first..last were permanently removed.
   void on_range_removed(Priority priority, Position first, Position last, bool in_wal) {
-    // Record each position separately, because the positions in between may belong to other levels.
+    // Record each position separately, because the positions in between may belong to other priorities.
     chunks_.remove_range(priority, first, last, [&](Position position) { record_removed(position, position, in_wal); });
   }
   // Records that a message was delivered. `in_wal`: the delivery must be recorded in the WAL too.
@@ -57,11 +57,11 @@ class QueueStorage {
 
   ChunkIndex& chunks() { return chunks_; }
   const ChunkIndex& chunks() const { return chunks_; }
-  // Whether this message or a later one of its level was delivered.
+  // Whether this message or a later one of its priority was delivered.
   bool was_delivered(Priority priority, Position position) const {
     return priority < delivered_.size() && position <= delivered_[priority];
   }
-  // Zero: none.
+  // The highest delivered position of this priority, or zero if there is none.
   Position last_delivered(Priority priority) const { return priority < delivered_.size() ? delivered_[priority] : 0; }
   void restore_delivered(std::vector<Position> marks) { delivered_ = std::move(marks); }
   // The current time on the clock that the queue's deadlines use on disk. See QueueMessages::stored_time().
@@ -140,8 +140,8 @@ class QueueStorage {
   Position recorded_arrival_ = 0;  // position of the last arrival mark that was written to the WAL
   std::unique_ptr<Counted> counted_;
   std::vector<Run> removed_;
-  std::vector<Position> delivered_;        // the highest delivered position of each priority level
-  std::vector<Priority> newly_delivered_;  // levels whose delivered position is not in the WAL yet
+  std::vector<Position> delivered_;        // the highest delivered position of each priority
+  std::vector<Priority> newly_delivered_;  // priorities whose delivered position is not in the WAL yet
   std::vector<Priority> delivered_for_mirrors_;
   std::vector<Run> removed_for_mirrors_;
   std::unique_ptr<OffsetMap> offsets_;

@@ -19,16 +19,16 @@ struct ReplicaVersion {
   friend constexpr auto operator<=>(const ReplicaVersion&, const ReplicaVersion&) = default;
 };
 
-// How far a replica's stamp can be trusted. Raft assumes that a disk keeps everything that was fsynced, but Warren does
-// not. The numeric values are sent between nodes.
+// How far a replica's version can be trusted. Raft assumes that a disk keeps everything that was fsynced, but Warren
+// does not. The numeric values are sent between nodes.
 enum class Trust : std::uint8_t {
   // The replica was loaded from disk. The disk may have silently lost its last writes, or be an old snapshot, so the
-  // replica may once have acknowledged more than its stamp says.
+  // replica may once have acknowledged more than its version says.
   unverified,
-  // The replica has caught up with an owner, or has become the owner, since this process started. Its stamp covers
+  // The replica has caught up with an owner, or has become the owner, since this process started. Its version covers
   // everything that it has ever acknowledged.
   verified,
-  // The replica is known to lack messages that its stamp covers. This state survives restarts, and ends with a
+  // The replica is known to lack messages that its version covers. This state survives restarts, and ends with a
   // catch-up.
   damaged,
 };

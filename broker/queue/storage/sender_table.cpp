@@ -39,8 +39,8 @@ SenderTable::Verdict SenderTable::admit(const Enqueue& publish, Epoch epoch) {
   // skipped numbers are no gap: the producer has its answers to them.
   if (sender == nullptr || sender->producer != producer_of(publish.channel)) {
     if (!publish.starts) return Verdict::is_early;
-    // It has waited for a silent node, which has lost the queue and got it back. Meanwhile another owner has answered
-    // it.
+    // The publish waited for an unresponsive node, which lost the queue and got it back. Meanwhile another owner has
+    // answered it.
     if (publish.is_late && sender != nullptr && precedes(producer_of(publish.channel), sender->producer))
       return Verdict::is_early;
     if (sender == nullptr) sender = &add(publish.publisher, epoch);
@@ -48,13 +48,13 @@ SenderTable::Verdict SenderTable::admit(const Enqueue& publish, Epoch epoch) {
   }
   if (number > sender->last + 1 && !publish.starts) return Verdict::is_early;
   // A repeat marks the table as changed too. That causes a replication batch, for which its confirm can wait; the ack
-  // of that batch shows that the mirrors have caught up, and so have the first copy.
+  // of that batch shows that the mirrors have caught up, and so hold the original message.
   has_changed_ = true;
   if (number <= sender->last) {
     const bool was_rejected = std::ranges::any_of(
         sender->rejected, [number](const Numbers& range) { return range.first <= number && number <= range.last; });
     if (was_rejected || number <= sender->last_doubtful) return Verdict::is_doubtful;
-    // Without a confirm nothing is promised, so the first copy is enough.
+    // Without a confirm nothing is promised, so the original message is enough.
     return number <= sender->last_before_split && publish.is_awaited ? admit_again(publish, epoch)
                                                                      : Verdict::is_accepted;
   }
@@ -72,7 +72,7 @@ SenderTable::Verdict SenderTable::admit_again(const Enqueue& publish, Epoch epoc
   return Verdict::may_be_new;
 }
 
-// A contested publish stays contested, so it will not be confirmed without being taken again.
+// A publish from before the split stays in doubt, so it will not be confirmed without being enqueued again.
 void SenderTable::on_rejected(const Enqueue& publish) {
   Sender& sender = *find(publish.publisher);
   if (publish.sequence > sender.last_before_split) reject_last(sender);

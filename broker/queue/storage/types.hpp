@@ -20,7 +20,7 @@
 
 namespace warren::broker {
 
-// The priority of a message in its queue. Each level has its own order.
+// The priority of a message in its queue. Each priority has its own order.
 using Priority = std::uint8_t;
 
 // A message as the store and the WAL keep it.
@@ -33,8 +33,8 @@ struct StoredMessage {
   BodyId shared_body = {};  // ID of the shared body in the store; none: the body is in the record
 };
 
-// Identifies a chunk: paged-out messages of one priority level of one queue, sorted by position and stored as one
-// record. Chunks of the same level never overlap.
+// Identifies a chunk: paged-out messages of one priority of one queue, sorted by position and stored as one record.
+// Chunks of the same priority never overlap.
 struct ChunkKey {
   QueueId queue;
   Priority priority = 0;
@@ -79,7 +79,7 @@ struct ForCatchUp {
 struct ForDigest {};  // to compare the queue with its mirrors
 struct ForReplay {};  // to republish divergent messages
 struct ForScan {
-  std::uint64_t id = 0;  // of the MessageScan
+  std::uint64_t id = 0;  // id of the MessageScan
 };
 struct ForScrub {};  // only to detect corruption
 // A second read of a corrupt chunk that no other replica could repair.
@@ -128,7 +128,7 @@ struct CountRun {
 struct QueueMeta {
   QueueId queue;
   Position next_position = 1;
-  std::vector<Position> delivered = {};        // by level: messages up to this position were delivered
+  std::vector<Position> delivered = {};        // by priority: messages up to this position were delivered
   std::optional<OffsetMap> offsets = {};       // only for a stream
   std::vector<CountRun> delivery_counts = {};  // see DeliveryCounts::snapshot()
   std::optional<ClockReading> clock = {};      // the last DelayClock reading; none: deadlines use the wall clock
@@ -145,7 +145,7 @@ struct RecoveredKeys {
 // A queue as recovery found it in the store and the WAL.
 struct RecoveredQueue {
   QueueMeta meta;
-  std::vector<ChunkMeta> chunks = {};        // ascending by level and first position
+  std::vector<ChunkMeta> chunks = {};        // ascending by priority and first position
   std::vector<StoredMessage> messages = {};  // the messages that are in no chunk, sorted by position
   ReplicaState replica = {};                 // how recent this replica is; never Trust::verified
   RecoveredKeys keys = {};

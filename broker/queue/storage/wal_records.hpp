@@ -7,16 +7,16 @@
 //   2 enqueue        deadline (milliseconds since 1970, plus one; 0: none), the message (message_codec.hpp)
 //   3 enqueue_same   deadline as above, distance in bytes from this record's tag back to an earlier enqueue's message
 //   4 removed        first position, number of further positions
-//   5 delivered      level (1 octet), position: messages of the level up to this position were delivered
+//   5 delivered      priority (1 octet), position: its messages up to this position were delivered
 //   6 definition     erased (1 octet: 1 or 0), key and value (each: size, bytes)
-//   7 chunk_dropped  level (1 octet), first position, distance to the last one; messages left in it follow as enqueue
+//   7 chunk_dropped  priority (1 octet), first position, distance to the last; its remaining messages follow as enqueue
 //   8 senders        size (2 octets), a SenderTable (only for other nodes)
 //   9 enqueue_direct nothing: the message goes to a chunk at once, and is lost if the store does not have it
 //  10 delivery_count count, first position, number of further positions
 //  12 offsets        size, the OffsetMap of a stream or its last run
 //  14 clock          a ClockReading: the time of the queue's deadlines, and that of the wall clock (only on disk)
 //  15 consumer_nodes their number, and the id of each (only for other nodes)
-//  16 stamp          a ReplicaState, which covers the queue's records before it (only on disk)
+//  16 version        a ReplicaState, which covers the queue's records before it (only on disk)
 //  17 enqueue_same_body  as enqueue_same, and then the head of a message that has only its body in common with the
 //                    earlier one (only on disk)
 //  18 enqueue_earlier  deadline as above, distance in log offsets from this record's tag back to an enqueue's message
@@ -173,7 +173,7 @@ class WalRecordWriter {
   const std::vector<DirectRun>& direct_runs() const { return direct_runs_; }
   // The number of messages that were enqueued since the last begin(), including those that bypassed the WAL.
   std::uint64_t enqueue_count() const { return enqueue_count_; }
-  // The stamp records since the last begin(), in order.
+  // The `version` records since the last begin(), in order.
   const std::vector<std::pair<QueueId, ReplicaState>>& versions() const { return versions_; }
   // Whether the current batch must be fsynced before the store erases more messages: it contains the replacement of a
   // chunk, or forgets the deduplication keys of such messages.
@@ -200,7 +200,7 @@ class WalRecordWriter {
   void delivered(QueueId queue, Priority priority, Position up_to);
   void delivery_count(QueueId queue, const CountRun& run);
   // Writes a record that invalidates the chunk with these bounds. Requires: the same batch enqueues again each message
-  // of the level at first..last that stays in the queue.
+  // of this priority at first..last that stays in the queue.
   void chunk_dropped(QueueId queue, Priority priority, Position first, Position last);
   void clock(QueueId queue, ClockReading reading);
   void version(QueueId queue, const ReplicaState& state);
@@ -295,7 +295,7 @@ struct WalRecord {
   Priority priority = 0;
   WallMs deadline = kNever;
   ClockReading clock;
-  ReplicaState replica;           // set in stamp records
+  ReplicaState replica;           // set in version records
   RecordedMessage message;        // valid if has_message()
   bool is_earlier_found = false;  // for enqueue_earlier: whether EarlierMessages::find() found the message
   bool erased = false;
@@ -312,7 +312,7 @@ struct WalRecord {
 // Reads the records of one batch.
 class WalRecordReader {
  public:
-  // Requires: the arguments outlive this.
+  // Reads a self-contained batch. Requires: the arguments outlive this object.
   explicit WalRecordReader(std::string_view batch, std::span<const ReferredMessage> referred = {})
       : batch_(batch), reader_(batch), referred_(referred) {}
   // Reads a batch that may refer to messages in earlier batches. The batches of one WAL must be read in order and with

@@ -37,9 +37,9 @@ PositionSet OffsetMap::unused_positions() const {
 }
 
 Position OffsetMap::take_over(const PositionSet& present, Position next) {
-  // The stored committed() may be too low. This copy has got its map after all messages that the last owner had found
-  // and could read. A hole among those is damage, and that owner may have committed the offsets behind it. So they keep
-  // their offsets, up to the last one that is here.
+  // The stored committed() may be too low. This replica received its map after all messages that the last owner had
+  // found and could read. A hole among those is damage, and that owner may have committed the offsets after it. So they
+  // keep their offsets, up to the last one that is here.
   Offset offset = committed_;
   if (!runs_.empty() && !present.empty())
     offset = std::max(offset, std::min(offset_from(present.ranges().back().last + 1), runs_.back().offset));

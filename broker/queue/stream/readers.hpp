@@ -14,7 +14,7 @@
 
 namespace warren::broker {
 
-// Requires: the log and the cache outlive this.
+// The consumers of one stream. Requires: the log and the cache outlive this object.
 class StreamReaders {
  public:
   // `first_handle`: where consumer handles start. It must differ between successive owners of the stream, because acks

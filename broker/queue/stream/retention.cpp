@@ -5,7 +5,7 @@
 namespace warren::broker {
 namespace {
 
-// Each cut costs a sync on all members, so it covers the messages of this time.
+// Each cut costs an fsync on all members, so it covers the messages of this time.
 constexpr Instant kCutInterval_ms = 100;
 constexpr Offset kCutMessagesMax = 1 << 14;
 

@@ -9,7 +9,7 @@
 
 namespace warren::broker {
 
-// A message counts with this much beside its body, so that empty ones reach a limit too.
+// Added to each message's body size for retention, so that empty messages reach a size limit too.
 inline constexpr std::uint64_t kRetainedOverheadBytes = 32;
 
 class StreamRetention {
@@ -21,7 +21,7 @@ class StreamRetention {
   void apply_settings(const QueueSettings& settings);
   void on_appended(const Now& now) { appended_at_ = now.instant_ms; }
   void on_committed(const Now& now);
-  // When apply() has work.
+  // The time at which apply() must be called next, or kNever.
   Instant deadline() const { return max_bytes_ || max_age_ms_ ? due_at_ : kNever; }
   // Advances the log's first offset according to the retention limits, by a bounded number of messages. Requires: all
   // messages below the current first offset are already removed.

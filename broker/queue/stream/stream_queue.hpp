@@ -13,7 +13,7 @@
 
 namespace warren::broker {
 
-// Requires: QueueEffects::streams is set.
+// The Queue implementation for streams. Requires: QueueEffects::streams is set.
 class StreamQueue final : public Queue {
  public:
   StreamQueue(QueueRef ref, const QueueSettings& settings, const Now& now);

@@ -33,9 +33,9 @@ namespace warren::broker::session {
 
 // How far a consumer has read its stream (stream_consumers.hpp).
 struct StreamCursor {
-  std::optional<std::uint64_t> next_offset;  // none until the stream has named it
-  std::optional<amqp::Value> start;          // until then, replaces the client's x-stream-offset
-  std::uint32_t received = 0;                // deliveries for the present handle; wraps
+  std::optional<std::uint64_t> next_offset;  // none until the stream has reported it
+  std::optional<amqp::Value> start;          // replaces the client's x-stream-offset until the offset is known
+  std::uint32_t received = 0;                // deliveries for the current handle; wraps around
 };
 
 struct ChannelConsumer {
@@ -50,96 +50,97 @@ struct ChannelConsumer {
   bool paused = false;                 // the queue was asked to pause, because of the channel's shared limit
   bool awaits_owner = false;           // the owner is unreachable; the consumer is resubscribed when it returns
   bool pause_acked = false;            // the queue has confirmed the pause: no delivery is in transit
-  bool window_update_due = false;      // is in Channel::due_consumers
-  bool is_at_limit = false;            // it gets no window update, because of is_at_unacked_limit()
-  bool starts_at_limit = false;        // it has subscribed at that limit, and is still paused
-  bool is_announced = false;           // it has caused the event consumer.created, so its end causes one too
+  bool window_update_due = false;      // the consumer is listed in Channel::due_consumers
+  bool is_at_limit = false;            // window updates are withheld because of is_at_unacked_limit()
+  bool starts_at_limit = false;        // subscribed at the unacked limit, and still paused
+  bool is_announced = false;           // consumer.created was emitted, so its end emits an event too
   std::uint32_t granted = 0;           // deliveries allowed in this turn of the shared limit
   std::uint32_t received = 0;          // deliveries received in this turn
   std::vector<Position> refused = {};  // deliveries beyond the shared limit, to be returned to the queue
-  std::int64_t refused_bytes = 0;      // their window bytes
+  std::int64_t refused_bytes = 0;      // window bytes of `refused`
   std::int64_t unreported_bytes = 0;   // window bytes written to the client, to be reported to the queue
   std::int32_t priority = 0;
   std::uint32_t ack_limit_ms = 0;  // see ConsumerArguments
   std::uint16_t prefetch = 0;
   amqp::Table arguments;
   std::shared_ptr<StreamCursor> stream;  // null: the queue is not a stream
-  // Unless none, this is the subscription of a PartitionedConsumer to one partition, and that to partition 0 has this
-  // id.
+  // If set, this is a PartitionedConsumer's subscription to one partition, and this is the id of its subscription to
+  // partition 0.
   ConsumerId first;
   PartitionNumber partition = 0;
-  std::uint32_t unacked = 0;  // of such a subscription: deliveries that the client has
-  std::uint32_t held = 0;     // and those in PartitionedConsumer::held
+  std::uint32_t unacked = 0;  // subscriptions only: deliveries that the client holds
+  std::uint32_t held = 0;     // subscriptions only: deliveries in PartitionedConsumer::held
 };
 
 // A client's consumer of a partitioned queue (partitioned_consumers.hpp).
 struct PartitionedConsumer {
   std::vector<ConsumerId> subscriptions;  // by partition; each is in Channel::consumers
   Shares shares;
-  std::uint16_t prefetch = 0;  // of all subscriptions together; 0: no limit
-  std::uint32_t unacked = 0;   // their sum
-  Ring<Delivery> held = {};    // beyond a prefetch limit; each partition keeps to the limit only by itself
+  std::uint16_t prefetch = 0;  // limit for all subscriptions together; 0: no limit
+  std::uint32_t unacked = 0;   // unacked deliveries of all subscriptions
+  Ring<Delivery> held = {};    // deliveries beyond the prefetch limit, which each partition applies separately
   bool is_cancelled = false;   // basic.cancel removes the subscriptions one by one, the last one first
-  // Keeps the subscriptions in SessionState::partition_subscriptions until this object ends.
+  // Keeps the subscriptions counted in SessionState::partition_subscriptions until this object is destroyed.
   std::shared_ptr<void> counted = {};
 };
 
 // A method that asks the partitions of a queue one after the other (methods/partition_walk.hpp).
 struct PartitionWalk {
   QueueId queue;                     // partition 0
-  std::vector<std::uint32_t> ready;  // of the partitions that have answered; for a purge, the removed messages
-  std::uint32_t consumers = 0;       // the most that one of them has
-  std::size_t asked = 0;             // the partition of the open request
-  QueueId asked_queue = {};          // its id
-  std::uint32_t withheld = 0;        // ready messages of partitions that have given none to basic.get
+  std::vector<std::uint32_t> ready;  // ready messages per answered partition; for a purge, the removed ones
+  std::uint32_t consumers = 0;       // the highest consumer count of any partition
+  std::size_t asked = 0;             // the partition to which the pending request went
+  QueueId asked_queue = {};          // the id of that partition
+  std::uint32_t withheld = 0;        // ready messages of partitions that returned none to basic.get
   std::uint64_t agreed_under = 0;    // see DeleteQueue; zero: the walk does not ask for agreements
-  Instant began_at = 0;              // no count in `ready` is older
-  bool is_continued = false;         // the counts are left from the basic.get before this one
+  Instant began_at = 0;              // the counts in `ready` are no older than this
+  bool is_continued = false;         // the counts are reused from the previous basic.get
   bool is_incomplete = false;        // a partition was skipped, or could not answer
   bool has_unresponsive = false;     // a partition was skipped because its node is unresponsive
   bool is_repeated = false;          // an incomplete walk of the same method has preceded this one
 };
 
-// Exists from the first use of a partitioned queue on.
+// A channel's state for partitioned queues. Allocated when the channel first uses one.
 struct ChannelPartitions {
   std::map<ConsumerId, PartitionedConsumer> consumers;  // by ChannelConsumer::first
-  std::optional<PartitionWalk> walk;                    // of the method in progress
-  // The walk of the last basic.get that has found a message, while the channel has only got and acked since.
+  std::optional<PartitionWalk> walk;                    // the walk of the method in progress
+  // The walk of the last basic.get that returned a message. It is kept while the channel only sends gets and acks.
   std::optional<PartitionWalk> last_get;
   std::size_t next_get = 0;  // the partition that the next basic.get tries first
 };
 
-// The consumer of direct replies.
+// A channel's direct reply-to consumer.
 struct ReplyConsumer {
   std::string tag;
-  std::uint64_t secret = 0;  // part of its address
+  std::uint64_t secret = 0;  // the unguessable part of its reply address
 };
 
 // The event that a channel waits for. It defers later methods until then.
 enum class ChannelWait : std::uint8_t {
   none,
-  catalog_reply,  // of the controller
-  queue_reply,    // of a queue, or of the session with a direct reply-to consumer
-  backend_reply,  // of the backend that has the user's permissions
+  catalog_reply,  // the controller's reply
+  queue_reply,    // the reply of a queue, or of the session with a direct reply-to consumer
+  backend_reply,  // the reply of the user's authorization backend
   commit,         // confirms of all publishes of a transaction
   // A change in the cluster, after which the method runs again: a verdict on a queue for which Catalog::is_ending() is
   // true, a new owner of a replicated queue, or definitions that are current again.
   cluster,
-  // The session's next turn, to continue
+  // The remaining values wait for the session's next turn, to continue:
   key_checks,   // the permission checks for the CC and BCC keys of the first deferred publish
   route,        // finding the route of a publish
   commit_rest,  // a tx.commit
   ack_rest,     // Channel::multiple_ack
 };
 
-// A queue, or if it is none, a direct reply-to consumer on `owner_node`.
+// The target of the request that a channel waits for: a queue or, if the queue is none, a direct reply-to consumer on
+// `owner_node`.
 struct PendingRequest {
   QueueRef queue;
   NodeId owner_node;
   ConsumerId consumer = {};  // consumer that the request adds or cancels
 };
 
-// The method in progress acks, rejects or requeues all unacked deliveries up to a tag.
+// The state of a method that acks, rejects or requeues all unacked deliveries up to a tag.
 struct MultipleAck {
   std::uint64_t last_tag = 0;
   AckOutcome outcome = AckOutcome::acked;
@@ -187,8 +188,8 @@ struct Channel {
   bool is_close_waiting = false;   // see withhold_deliveries()
   bool has_failed_commit = false;  // a queue has rejected a publish, so the acks of the transaction were withheld
   ChannelMode mode = ChannelMode::plain;
-  bool unflushed = false;      // is in SessionState::unflushed
-  std::uint16_t prefetch = 0;  // for later consumers
+  bool unflushed = false;      // the channel is listed in SessionState::unflushed_channels
+  std::uint16_t prefetch = 0;  // prefetch limit for new consumers
 
   // ---- the method in progress ----
   ChannelWait awaiting = ChannelWait::none;
@@ -201,7 +202,8 @@ struct Channel {
   std::string method_payload;               // payload of the waiting method
   std::string generated_name;               // generated queue name of the waiting method
   MultipleAck multiple_ack;                 // while awaiting == ack_rest
-  // The answers that the method has waited for. It may need several at once, and the session may forget a grant.
+  // The backend answers that the current method has received. They are kept here because the method may need several at
+  // once, and the session may forget a grant.
   std::unique_ptr<BackendAnswers> backend_answers;
   Ring<DeferredItem> deferred;
   std::unique_ptr<PendingClose> pending_close;  // null until the client closes the channel
@@ -209,30 +211,30 @@ struct Channel {
   // ---- publishing ----
   ContentReader content;
   std::unique_ptr<InterruptedPublish> interrupted_publish;  // while awaiting == route
-  std::uint32_t unplaced = 0;  // its publishes in ProvisionalRoutes that are in no queue yet
+  std::uint32_t unplaced = 0;                               // publishes in ProvisionalRoutes that are in no queue yet
   UnconfirmedPublishes unconfirmed;
   std::unique_ptr<ChannelTransaction> transaction;
 
   // ---- consuming ----
   FlatMap<ConsumerId, ChannelConsumer> consumers;  // changed by insert_consumer() and erase_consumer()
-  std::size_t consumer_bytes = 0;                  // the sum of their consumer_footprint_bytes()
+  std::size_t consumer_bytes = 0;                  // sum of consumer_footprint_bytes() over `consumers`
   std::map<std::string, ConsumerId, std::less<>> consumer_tags;
   UnackedDeliveries unacked;
-  Ring<BufferedAck> parked_acks;            // they take effect when `unplaced` is zero
+  Ring<BufferedAck> parked_acks;            // acks that take effect once `unplaced` is zero
   std::vector<ConsumerId> due_consumers;    // consumers with enough bytes for a window update
-  std::vector<std::string> cancelled_tags;  // of consumers cancelled in this step
-  std::uint64_t delivery_tag = 0;           // the last one used
+  std::vector<std::string> cancelled_tags;  // tags of the consumers cancelled in this step
+  std::uint64_t delivery_tag = 0;           // the last delivery tag used
   SharedPrefetch shared_prefetch;
   LastRequeue last_requeue;
   std::string last_queue;                         // last declared queue, which an empty queue name stands for
-  std::unique_ptr<ChannelPartitions> partitions;  // null: none was used
-  std::unique_ptr<ReplyConsumer> reply_consumer;  // null: none
-  std::unique_ptr<RecentAcks> recent_acks;        // null: none has needed to be kept
+  std::unique_ptr<ChannelPartitions> partitions;  // null until a partitioned queue is used
+  std::unique_ptr<ReplyConsumer> reply_consumer;  // null without a direct reply-to consumer
+  std::unique_ptr<RecentAcks> recent_acks;        // null until an ack must be remembered
 
   std::unique_ptr<Tracked<MessageCounts>> counts;  // null: no message yet
   StatsInterval opened_in = 0;
 
-  // As the client counts them.
+  // The number of consumers as the client sees them: a partitioned consumer counts once.
   std::size_t consumer_count() const { return consumer_tags.size(); }
   ChannelPartitions& use_partitions() {
     if (partitions == nullptr) partitions = std::make_unique<ChannelPartitions>();

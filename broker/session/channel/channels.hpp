@@ -14,11 +14,12 @@
 
 namespace warren::broker::session {
 
-// A channel that was removed stays valid until free_removed(), because the current step may still refer to it.
+// Owns the channels of a session. A removed channel stays valid until free_removed(), because the current step may
+// still refer to it.
 class Channels {
  public:
   std::size_t size() const { return channels_.size(); }
-  // Returns the channel, also if it is being closed, or null.
+  // Returns the channel, even if it is being closed, or null.
   Channel* find(ChannelNumber number) {
     if (last_found_ != nullptr && last_found_->ref.number == number) return last_found_;
     const auto found = channels_.find(number);
@@ -28,7 +29,7 @@ class Channels {
     const auto found = channels_.find(number);
     return found == channels_.end() ? nullptr : found->second.get();
   }
-  // Returns the channel if it is open, and not another one that reuses the number.
+  // Returns the channel if it is still open, or null. A later channel that reuses the number does not match.
   Channel* find_open(ChannelRef ref) {
     Channel* found = find(ref.number);
     return found != nullptr && found->ref == ref && !found->closing ? found : nullptr;
@@ -59,7 +60,7 @@ class Channels {
 
   // Memory of the messages that have begun to arrive on all channels.
   std::size_t incomplete_bytes() const { return incomplete_bytes_; }
-  // A content frame has arrived that does not complete its message.
+  // Accounts for a content frame that does not complete its message.
   void add_incomplete(Channel& channel, const amqp::Frame& frame) {
     IncomingPublish& publish = *channel.content.publish();
     if (!publish.builder) return;
@@ -67,13 +68,14 @@ class Channels {
     publish.incomplete_bytes += frame.payload.size() + reserved;
     incomplete_bytes_ += frame.payload.size() + reserved;
   }
-  // The channel's message is complete, or dropped.
+  // Stops accounting for the channel's incomplete message, which is now complete or dropped.
   void end_incomplete(Channel& channel) {
     if (const auto& publish = channel.content.publish())
       incomplete_bytes_ -= std::exchange(publish->incomplete_bytes, 0);
   }
 
-  // The memory of a message into which the reader's next bytes belong; empty: they are no body.
+  // Returns the part of a message's body into which the reader's next bytes belong, or an empty span if they are not
+  // body bytes.
   std::span<char> body_space(const amqp::FrameReader& reader) const {
     const Channel* found = reader.missing_body_bytes() == 0 ? nullptr : find(reader.body_channel());
     const std::span<char> space = found == nullptr ? std::span<char>() : found->content.body_space();
@@ -89,7 +91,7 @@ class Channels {
     });
     return idle;
   }
-  // The open channels, by number.
+  // Returns the numbers of the open channels, in ascending order.
   std::vector<ChannelNumber> open() const {
     std::vector<ChannelNumber> numbers;
     for_each([&](const Channel& channel) {
@@ -97,7 +99,7 @@ class Channels {
     });
     return numbers;
   }
-  // Calls visit(channel) for all, by number.
+  // Calls visit(channel) for every channel, in order of number.
   template <class Visit>
   void for_each(Visit&& visit) const {
     for (const auto& [number, channel] : channels_) visit(std::as_const(*channel));

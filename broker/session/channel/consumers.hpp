@@ -14,7 +14,8 @@
 
 namespace warren::broker::session {
 
-// These change Channel::consumers, and count its memory. Requires: the channel lacks the consumer, or has it.
+// insert_consumer() and erase_consumer() change Channel::consumers and account for the memory. They require that the
+// consumer is absent or present, respectively.
 void insert_consumer(MethodContext& ctx, ChannelConsumer consumer);
 void erase_consumer(MethodContext& ctx, ConsumerId id);
 
@@ -25,7 +26,7 @@ void subscribe(MethodContext& ctx, ChannelConsumer consumer, const QueueDefiniti
 // Requires: `queue` is the consumer's queue.
 void resubscribe(MethodContext& ctx, ChannelConsumer& consumer, const QueueDefinition& queue);
 
-// The queue's owner is unreachable and may return with the queue: the consumer waits for it.
+// Suspends the consumer until the queue's unreachable owner returns.
 void suspend_consumer(MethodContext& ctx, ChannelConsumer& consumer, const QueueDefinition& queue);
 
 // Removes a consumer from the channel. The client is not notified.
@@ -33,9 +34,10 @@ void remove_consumer(MethodContext& ctx, ConsumerId id);
 // Removes a consumer, and notifies the client with basic.cancel at the end of the step.
 void cancel_consumer(MethodContext& ctx, ConsumerId id);
 
-// The client has sent a close, or lost its socket, but earlier methods still wait. Pauses the consumers for good: the
-// client discards what it gets now (AMQP 0-9-1, channel.close), so these messages would be lost or kept from others.
-// They are not cancelled yet, because that could delete an auto-delete queue which those methods need.
+// Pauses the consumers permanently, when the client has sent a close or lost its socket while earlier methods still
+// wait. The client discards any further deliveries (AMQP 0-9-1, channel.close), so those would be lost or kept from
+// other consumers. The consumers are not cancelled yet, because that could delete an auto-delete queue that the waiting
+// methods need.
 void withhold_deliveries(MethodContext& ctx);
 
 // For a channel that closes: cancels its consumers of auto-delete queues, with `exclusive_too` also those of exclusive
@@ -43,7 +45,7 @@ void withhold_deliveries(MethodContext& ctx);
 // soon as the channel is closed. Returns true if the channel waits for a reply: call again when it has arrived.
 bool cancel_auto_delete_consumers(MethodContext& ctx, bool exclusive_too);
 
-// The queue has accepted the consumer. Returns false if none waits for that.
+// Handles the queue's acceptance of a consumer. Returns false if no consumer was waiting for it.
 bool on_consume_ok(MethodContext& ctx, const ConsumeOk& accepted);
 // Handles the reply to resubscribe(), and cancels a refused consumer. Returns false for other events.
 bool on_resubscribe_reply(MethodContext& ctx, const QueueEvent& event);

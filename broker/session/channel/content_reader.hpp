@@ -1,4 +1,4 @@
-// Receives the publishes of a channel: method, content header and body (docs/reference/conformance.md, 8.1).
+// Receives the publishes of a channel: method, content header and body.
 #pragma once
 
 #include <cstdint>
@@ -15,13 +15,14 @@ class ContentReader {
  public:
   using Step = amqp::ContentAssembler::Step;
 
-  // A method frame has arrived. `complete`: no content is missing.
+  // Handles a method frame. Returns `complete` unless the content of an earlier publish is still missing.
   Step method() { return order_.method(); }
-  // The method is a publish with these arguments. False: they cannot be decoded. Requires: method() was complete.
+  // Starts a publish with these encoded arguments. Returns false if they cannot be decoded. Requires: method() returned
+  // `complete`.
   bool begin_publish(std::string_view arguments);
-  // A content header has arrived. Skips a body with more than `body_bytes_max`. `scratch` is a buffer for this call.
+  // Handles a content header. Skips a body with more than `body_bytes_max`. `scratch` is a buffer for this call.
   Step header(std::string_view payload, const PropertyRules& rules, std::uint64_t body_bytes_max, ByteBuffer& scratch);
-  // A part of the body has arrived. `last`: the frame is complete.
+  // Handles a part of the body. `last`: the part completes its frame.
   Step body(std::string_view part, bool last) {
     const Step step = order_.body(part, last);
     if (step != Step::error && publish_->builder) publish_->builder.append(part);
@@ -33,13 +34,13 @@ class ContentReader {
   }
   amqp::ProtocolError error() const { return order_.error(); }
 
-  // The publish, once it is complete. The owner may take it.
+  // The publish, once it is complete. The caller may take ownership of it.
   std::unique_ptr<IncomingPublish>& publish() { return publish_; }
   // The memory that is kept for the next publish.
   std::size_t heap_bytes() const {
     return publish_ ? sizeof *publish_ + publish_->cached_route.targets.queues.capacity() * sizeof(QueueRef) : 0;
   }
-  // Frees that memory, unless a publish is arriving.
+  // Frees the memory that is kept for the next publish, unless a publish is arriving.
   void drop_cache() {
     if (order_.idle()) publish_.reset();
   }

@@ -35,8 +35,8 @@ struct MethodContext {
     channel.awaiting = ChannelWait::catalog_reply;
   }
 
-  // For a method that finds its result in the catalog, which other shards may not have yet (decision 8). True: the
-  // channel waits for ProposalReply.
+  // For a method that finds its result already in the catalog: waits until the other shards have that catalog too
+  // (decision 8). Returns true if the channel now waits for ProposalReply.
   bool awaits_other_shards() {
     if (channel.catalog_reply != ProposalOutcome::none) return false;
     if (!step.shared_revision || *step.shared_revision == step.catalog.revision()) return false;
@@ -82,7 +82,7 @@ struct MethodContext {
     --session.unacked;
   }
 
-  // Lets the end of the step decide whether the consumer gets more deliveries.
+  // Schedules a decision, at the end of the step, on whether the consumer gets more deliveries.
   void request_window_update(ChannelConsumer& consumer) {
     if (std::exchange(consumer.window_update_due, true)) return;
     channel.due_consumers.push_back(consumer.id);
@@ -94,7 +94,7 @@ struct MethodContext {
   // Call when the client has published, got a confirm, settled a message or changed a definition.
   void note_use() { step.has_served_user |= session.is_user; }
 
-  // The channel has confirms or window updates to send at the end of the step.
+  // Records that the channel has confirms or window updates to send at the end of the step.
   void mark_unflushed() {
     if (channel.unflushed) return;
     channel.unflushed = true;
@@ -107,7 +107,7 @@ struct MethodContext {
   }
 
  private:
-  // Out of line, so that count() is small enough for its callers.
+  // Out of line, so that count() is small enough to be inlined.
   [[gnu::noinline]] void enter_interval() {
     ClientCounts& all = step.counts;
     if (channel.counts == nullptr) channel.counts = std::make_unique<Tracked<MessageCounts>>(all.interval());

@@ -26,12 +26,12 @@ namespace warren::broker::session {
 // Properties that affect routing or are invalid. Most messages have none.
 struct PublishExtras {
   std::vector<std::string> extra_keys;  // CC and BCC
-  std::size_t permitted_keys = 0;       // the first extra_keys, which have passed the check of topic permissions
+  std::size_t permitted_keys = 0;       // number of extra_keys that have passed the topic permission check
   std::optional<ClientError> error;     // an invalid property, reported when the order of checks requires it
   bool is_undecodable = false;
 
   bool has_unchecked_keys() const { return permitted_keys < extra_keys.size(); }
-  // The properties of the message no longer contain the keys of BCC.
+  // The memory of this object, which counts separately because the BCC keys are no longer in the message's properties.
   std::size_t footprint_bytes() const {
     std::size_t bytes = sizeof(PublishExtras) + extra_keys.capacity() * sizeof(std::string);
     for (const std::string& key : extra_keys) bytes += key.size();
@@ -39,18 +39,18 @@ struct PublishExtras {
   }
 };
 
-// The route of the last publish with the same arguments. It holds as long as the catalog is the same.
+// The route of the last publish with the same arguments. It is valid until the catalog changes.
 struct CachedRoute {
   CatalogVersion catalog_version;
-  Instant checked_until = kNever;  // then remote grants expire
-  ExchangeId checked_exchange;     // the user may write to it, also with other arguments
+  Instant checked_until = kNever;  // when the grants of a remote backend expire
+  ExchangeId checked_exchange;     // the exchange for which write permission was checked, for any routing key
   RouteTargets targets;
   Tracked<MessageCounts>* exchange_counts = nullptr;  // null: no route is cached
 };
 
-// A channel reuses it for its next publish.
+// A publish that is being received. The channel reuses the object for its next publish.
 struct IncomingPublish {
-  ByteBuffer arguments;  // of basic.publish; `method` points into it
+  ByteBuffer arguments;  // the encoded arguments of basic.publish; `method` points into them
   amqp::BasicPublish method;
   MessageBuilder builder;  // empty if the body is too large
   MessageRef held;         // replaces `builder` while the message waits for room in ProvisionalRoutes

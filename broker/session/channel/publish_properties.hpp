@@ -17,8 +17,8 @@ struct SessionSettings;
 struct PropertyRules {
   std::string_view user;
   bool impersonator = false;
-  std::string_view reply_address;                 // of the channel's direct reply-to consumer; empty: it has none
-  const SessionSettings* adds_headers = nullptr;  // by its arrival_headers; null: nothing is added
+  std::string_view reply_address;  // address of the channel's direct reply-to consumer; empty if there is none
+  const SessionSettings* adds_headers = nullptr;  // supplies arrival_headers; null: no headers are added
   WallMs now_ms = 0;
 };
 

@@ -1,5 +1,4 @@
-// The prefetch limit of basic.qos with the global flag, which all consumers of a channel share fairly
-// (docs/reference/conformance.md, 8.5).
+// The prefetch limit of basic.qos with the global flag, which all consumers of a channel share fairly.
 #pragma once
 
 #include <cstdint>
@@ -19,24 +18,25 @@ struct MethodContext;
 struct SharedPrefetch {
   std::uint16_t limit = 0;                    // 0: no limit
   std::uint32_t used = 0;                     // unacked deliveries to consumers
-  std::uint32_t auto_acked = 0;               // consumers without acks: a reached limit pauses them, too
+  std::uint32_t auto_acked = 0;               // number of no-ack consumers, which also pause at the limit
   ConsumerId turn_holder;                     // consumer that has the turn, until its queue has paused it
   std::vector<ConsumerId> waiting_consumers;  // waiting consumers, the longest waiting first
 
   bool is_full() const { return limit != 0 && used >= limit; }
 };
 
-// Counts a delivery. Returns false if it exceeds the limit and goes back.
+// Counts a delivery. Returns false if it exceeds the limit and must go back to its queue.
 bool accept_delivery(MethodContext& ctx, ChannelConsumer& consumer, const Delivery& delivery);
 
 // Call before a consumer is subscribed or resubscribed. Decides whether it starts in line.
 void enter_shared_prefetch(MethodContext& ctx, ChannelConsumer& consumer);
 // Call when a consumer leaves its channel, and update_pauses() afterwards.
 void leave_shared_prefetch(MethodContext& ctx, const ChannelConsumer& consumer);
-// Returns the deliveries beyond the limit, the last one first: so the queue sees that the client got no later message.
+// Returns the deliveries beyond the limit to their queue, the last one first, so that the queue sees that the client
+// received no later message.
 void return_refused(MethodContext& ctx, const ChannelConsumer& consumer);
 
-// Pauses the consumers without acks while the limit is reached.
+// Pauses the no-ack consumers while the limit is reached.
 void pause_auto_acked(MethodContext& ctx);
 
 }  // namespace warren::broker::session

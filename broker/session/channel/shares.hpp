@@ -16,31 +16,32 @@ namespace warren::broker {
 // One consumer's view of the active consumers of all partitions, which announce every change to all their consumers.
 // Each consumer follows two rules.
 //
-// **Even shares.** It claims a partition of the consumer with the most, if that has at least two more than itself.
+// **Even shares.** It claims a partition of the consumer with the most partitions, if that consumer has at least two
+// more than itself.
 //
 // If A has all six partitions and B joins, B claims one at a time: 5:1, 4:2, 3:3. Every successful claim makes the
 // shares more even, so the claims end. With a difference of one, a claim would only swap the roles for ever. A claim
 // names the active consumer that it expects, so one from an outdated view has no effect.
 //
 // Among equals it takes a partition of its own node, or else one that is *remote*: whose active consumer is on another
-// node than its owner, so that each delivery crosses a link. Then it takes the one that changed last, so after a
-// consumer has left, mostly the partitions of that one move.
+// node than its owner, so that each delivery crosses a link. Then it takes the one that changed last, so that after a
+// consumer has left, mostly that consumer's partitions move.
 //
 // **Few remote partitions.** While the shares are even, it claims a remote partition of its own node, if the active
-// consumer has one more than itself. It also does if both have the same number and one of its own is remote: the first
-// rule then gives the other consumer a partition back, and prefers a remote one. Either way one remote partition fewer
-// is left, so these claims end too.
+// consumer has one more than itself. It also claims one if both have the same number and one of its own is remote: the
+// first rule then gives the other consumer a partition back, and prefers a remote one. Either way one remote partition
+// fewer is left, so these claims end too.
 class Shares {
  public:
-  // `node`: to which this consumer is connected.
+  // `self` identifies this consumer, and `node` is the node to which it is connected.
   Shares(ConsumerIdentity self, NodeId node) : self_(self), node_(node) {}
 
-  // Adds partitions whose active consumer is unknown, up to `all`. Only the first `in_use` count; the rest is retired.
+  // Adds partitions whose active consumer is unknown, up to `all`. Only the first `in_use` count; the rest are retired.
   void resize(std::size_t all, std::size_t in_use);
   // Forgets the active consumer of the partition, because the subscription begins again. An available partition will
   // announce it; an unavailable one is left out of the shares.
   void reset(std::size_t partition, bool is_available);
-  // `owner`: the node of the partition.
+  // Records a partition's announcement of its active consumer. `owner`: the node that owns the partition.
   void on_announced(std::size_t partition, NodeId owner, const ActiveConsumer& announced);
 
   struct Wanted {
@@ -52,7 +53,7 @@ class Shares {
   std::optional<Wanted> next_claim();
 
   ConsumerIdentity self() const { return self_; }
-  // Whether this consumer is active in no partition that counts.
+  // Whether this consumer is active in none of the partitions in use.
   bool is_standby() const;
 
  private:
@@ -60,12 +61,13 @@ class Shares {
     ConsumerIdentity active = 0;  // zero: unknown, or none yet
     std::uint64_t changed = 0;    // the value of changes_ when `active` last changed
     bool is_available = true;
-    bool is_here = false;    // its owner is the node of this consumer
-    bool is_remote = false;  // its active consumer is on another node than its owner
+    bool is_here = false;    // the partition's owner is this consumer's node
+    bool is_remote = false;  // the active consumer is not on the partition's node
   };
-  using Counts = std::map<ConsumerIdentity, std::size_t>;  // of the partitions of each consumer
+  using Counts = std::map<ConsumerIdentity, std::size_t>;  // number of partitions per consumer
 
-  // The partition that each rule claims; null: none. `counts` has this consumer, and the active ones of all views.
+  // These return the partition that each of the two rules claims, or null. `counts` includes this consumer and the
+  // active consumers of all views.
   const View* find_surplus(std::span<const View> views, const Counts& counts) const;
   const View* find_nearer(std::span<const View> views, const Counts& counts) const;
 

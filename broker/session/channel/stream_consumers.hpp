@@ -1,5 +1,5 @@
-// The session's side of consumers of streams. It knows the last delivery of each, so that a consumer which subscribes
-// again continues behind it.
+// The session's side of stream consumers. It remembers each consumer's last delivery, so that a resubscribed consumer
+// continues after it.
 #pragma once
 
 #include <string_view>
@@ -8,23 +8,24 @@
 
 namespace warren::broker::session {
 
-// Returns RabbitMQ's error if the queue is a stream. `method`: such as "basic.get".
+// Returns RabbitMQ's error if the queue is a stream. `method` is a name such as "basic.get".
 MethodError refuse_for_stream(const MethodContext& ctx, const QueueDefinition& queue, std::string_view method);
 
 // Returns an error if the queue is a stream and cannot have this consumer.
 MethodError check_stream_consumer(const MethodContext& ctx, const amqp::BasicConsume& method,
                                   const QueueDefinition& queue);
 
-// Makes a new consumer one of a stream. Requires: the check has passed.
+// Turns a new consumer into a stream consumer. Requires: check_stream_consumer() has passed.
 void open_stream_cursor(ChannelConsumer& consumer, const Now& now);
 
 // Changes the arguments of a request to the stream, so that it starts at the cursor.
 void set_stream_start(const StreamCursor& cursor, amqp::Table& arguments);
 
-// Returns false if the reply belongs to an earlier request, which started at another offset.
+// Records the start offset from the stream's reply. Returns false if the reply belongs to an earlier request, which
+// started at another offset.
 bool accept_stream_start(StreamCursor& cursor, const ConsumeOk& accepted);
 
-// Returns whether the client gets the delivery.
+// Returns whether the stream delivery must be passed on to the client.
 bool accept_stream_delivery(MethodContext& ctx, ChannelConsumer& consumer, const Delivery& delivery);
 
 // The memory to charge for a reader with this prefetch count. A stream can deliver its messages to any number of

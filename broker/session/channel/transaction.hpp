@@ -1,4 +1,4 @@
-// Publishes, acks and rejects of a channel that wait for tx.commit (docs/reference/conformance.md, 8.4).
+// Publishes, acks and rejects of a channel that wait for tx.commit.
 #pragma once
 
 #include <cstddef>
@@ -26,8 +26,8 @@ struct BufferedPublish {
   RouteBasis route = {};
   std::shared_ptr<ProvisionalRoute> provisional = {};  // null: `queues` is the final route
 
-  // Cost of committing it, including the work of a queue. Its size counts, because all that a step commits becomes one
-  // batch of the WAL.
+  // The work of committing this publish, including that of a queue. It depends on the size, because everything that a
+  // step commits becomes one WAL batch.
   std::uint64_t commit_units() const {
     constexpr std::uint64_t kFixedUnits = 50, kBytesPerUnit = 64;
     return kFixedUnits + message->footprint_bytes() / kBytesPerUnit;
@@ -42,14 +42,15 @@ struct BufferedAck {
   RequeueCause cause = RequeueCause::nack;
 };
 
-// tx.commit removes entries as it processes them.
+// The open transaction of a channel. tx.commit removes the entries as it processes them.
 struct ChannelTransaction {
   Ring<BufferedPublish> publishes;
   Ring<BufferedAck> acks;
-  UnconfirmedPublishes unconfirmed;  // of the publishes being committed
+  UnconfirmedPublishes unconfirmed;  // the publishes being committed
   std::uint64_t open_bytes = 0;      // memory of the publishes for which tx.commit has not arrived
-  // The acks wait until the publishes are confirmed. That is so if one may be rejected after a failover or because it
-  // has no route, for the transaction would then lose its input. Otherwise acks and publishes share a write of the WAL.
+  // Whether the acks wait until the publishes are confirmed. They do if a publish may be rejected after a failover or
+  // for lack of a route, because the transaction would then lose its input. Otherwise acks and publishes share one WAL
+  // write.
   bool defers_acks = false;
 };
 

@@ -1,4 +1,4 @@
-// The unacked deliveries of one channel, by delivery tag (docs/reference/conformance.md, 8.5).
+// The unacked deliveries of one channel, by delivery tag.
 #pragma once
 
 #include <algorithm>
@@ -57,7 +57,7 @@ class UnackedDeliveries {
     return entry.unacked && entry.buffered ? &entry : nullptr;
   }
 
-  // Oldest first.
+  // Visits the unacked deliveries, oldest first.
   template <class Visit>
   void for_each_unacked(Visit&& visit) const {
     for (std::size_t i = 0; i < entries_.size(); ++i)
@@ -82,7 +82,8 @@ class UnackedDeliveries {
   void for_each_ackable(std::uint64_t tag, Visit&& visit) {
     for_each_ackable(tag, visit, [] { return false; });
   }
-  // Stops before a delivery if enough() is true. Returns whether all deliveries were visited.
+  // Like the overload above, but stops before a delivery if enough() is true. Returns whether all deliveries were
+  // visited.
   template <class Visit, class Enough>
   bool for_each_ackable(std::uint64_t tag, Visit&& visit, Enough&& enough) {
     for (std::size_t i = first_index_from(first_ackable_); i < entries_.size(); ++i) {

@@ -1,4 +1,4 @@
-// The unconfirmed publishes of one channel, by sequence number (docs/reference/conformance.md, 8.4).
+// The unconfirmed publishes of one channel, by sequence number.
 #pragma once
 
 #include <cstddef>
@@ -15,7 +15,7 @@ struct ConfirmFrame {
   std::uint64_t tag = 0;
   bool multiple = false;
   bool rejected = false;
-  std::uint32_t publishes = 1;  // that it covers and no frame before it
+  std::uint32_t publishes = 1;  // number of publishes that this frame is the first to cover
 };
 
 // A publish may go to several queues, and the client gets one answer when all of them have answered: a nack if any has
@@ -43,28 +43,30 @@ class UnconfirmedPublishes {
     return first_ + entries_.size() - 1;
   }
 
-  // The last publish went to queues on this other node, and is rejected if that node is lost before it is complete.
+  // Records that the last publish went to queues on another node. The publish is rejected if that node is lost before
+  // it is complete.
   void expect_from(NodeId node) { expect_from(node, first_ + entries_.size() - 1); }
-  // The last publish is numbered for all its queues. The resender answers it, whichever node is lost.
+  // Records that the last publish is numbered for all its queues, so that the resender answers it whichever node is
+  // lost.
   void expect_from_resender() { entries_[entries_.size() - 1].is_numbered = true; }
-  // An earlier publish goes to further queues. Returns false if it is not open any more. Otherwise expect_from() must
+  // Adds queues to an earlier publish. Returns false if the publish is no longer open. Otherwise expect_from() must
   // follow for their nodes, unless `are_numbered`.
   bool add_queues(std::uint64_t number, std::uint32_t queues, bool rejected, bool are_numbered);
   void expect_from(NodeId node, std::uint64_t number);
-  // A queue has moved, and its former owner forwards the publishes that were on their way. So the open publishes to
-  // `from` now depend on `to` as well, and the loss of either node rejects them. `from` is none if the former owner is
-  // this node, whose publishes have no ranges; then all open ones are affected.
+  // Called when a queue has moved, and its former owner forwards the publishes that were on their way. So the open
+  // publishes to `from` now depend on `to` as well, and the loss of either node rejects them. `from` is none if the
+  // former owner is this node, whose publishes have no ranges; then all open ones are affected.
   void move_to_owner(NodeId from, NodeId to);
-  // The node answers no more: rejects its open publishes.
+  // Rejects the open publishes that depend on a node that will no longer answer.
   void reject_from_node(NodeId node);
-  // Rejects the open publishes that the node got only by move_to_owner().
+  // Rejects the open publishes that depend on the node only because of move_to_owner().
   void reject_moved_to(NodeId node);
 
-  // One queue confirmed or rejected the publishes first..last. Ignores publishes that are not open, for example because
-  // reject_from_node() has completed them.
+  // Records that one queue confirmed or rejected the publishes first..last. Ignores publishes that are not open, for
+  // example because reject_from_node() has completed them.
   void on_confirm(std::uint64_t first, std::uint64_t last, bool rejected);
 
-  // Publishes that still wait for a queue.
+  // The number of publishes that still wait for a queue.
   std::size_t open() const { return open_; }
   std::size_t heap_bytes() const { return entries_.heap_bytes() + ranges_.heap_bytes(); }
   // Frees the memory that is kept for later publishes.
@@ -95,7 +97,7 @@ class UnconfirmedPublishes {
     NodeId node;  // none: the node is lost
     std::uint64_t first;
     std::uint64_t last;
-    bool is_moved = false;  // it comes from move_to_owner()
+    bool is_moved = false;  // the range was added by move_to_owner()
   };
 
   void reject_from_node(NodePublishes& range);
@@ -107,7 +109,7 @@ class UnconfirmedPublishes {
   Ring<NodePublishes> ranges_;         // empty while all queues are on this node
   std::uint64_t first_ = 1;            // sequence number of entries_[0]
   std::uint64_t completed_first_ = 0;  // lowest number completed since the last flush; 0: none
-  std::uint64_t completed_last_ = 0;   // highest
+  std::uint64_t completed_last_ = 0;   // highest number completed since the last flush
   std::size_t open_ = 0;
   bool changed_ = false;
   bool any_rejected_ = false;  // some publish has been rejected; never reset

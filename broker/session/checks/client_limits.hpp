@@ -1,4 +1,4 @@
-// Limits on the connections and channels of nodes, vhosts and users (docs/reference/conformance.md, 8.1).
+// Limits on the connections and channels of nodes, vhosts and users.
 #pragma once
 
 #include <optional>
@@ -11,15 +11,15 @@
 
 namespace warren::broker::session {
 
-// Each returns the reason why the client may not open a connection or channel, or none.
+// These checks return the reason why the client may not open a connection or channel, or nullopt if it may.
 std::optional<std::string> check_node_connections(const SessionState& session, const SessionContext& context);
 std::optional<std::string> check_connections(const SessionState& session, const VhostDefinition& vhost,
                                              const SessionContext& context);
-// Requires: count_channels() was called since the last change of the session's channels.
+// Checks the channel limits. Requires: count_channels() was called since the last change of the session's channels.
 std::optional<std::string> check_channels(const SessionState& session, const SessionContext& context);
 
-// Returns why the channels and consumers of the session must not take this much more memory, or none. No alarm could
-// free it, so it is limited in advance (decision 57).
+// Returns why the channels and consumers of the session must not take this much more memory, or nullopt if they may. No
+// alarm could free that memory, so it is limited in advance (decision 57).
 std::optional<std::string> check_channel_memory(const SessionState& session, std::size_t more_bytes,
                                                 const SessionContext& context);
 // An estimate of the memory of a consumer, or of its subscription to a partition, in its channel and in its queue.

@@ -1,4 +1,4 @@
-// The time limit for acks (docs/reference/conformance.md, 8.5).
+// The consumer timeout: the time limit for acking a delivery.
 #pragma once
 
 #include <cstdint>
@@ -10,8 +10,9 @@
 
 namespace warren::broker::session {
 
-// Returns the time limit for acks of the queue's consumers; 0: none. The smaller one of x-consumer-timeout and policy
-// replaces the limit of the node, even if it is longer. `of_consumer_ms` (see ConsumerArguments) replaces both.
+// Returns the consumer timeout for a queue, or 0 if there is none. The smaller of x-consumer-timeout and the policy's
+// value replaces the node's limit, even if it is longer. `of_consumer_ms` (see ConsumerArguments) overrides all of
+// them.
 std::int64_t ack_limit_ms(QueueId queue, const Catalog& catalog, std::int64_t of_node_ms,
                           std::uint32_t of_consumer_ms = 0);
 

@@ -10,7 +10,7 @@
 
 namespace warren::broker::session {
 
-// Values in rabbitmq.conf, x-queue-master-locator and policies.
+// The queue locators, as named in rabbitmq.conf, x-queue-master-locator and policies.
 inline constexpr std::string_view kClientLocal = "client-local";
 inline constexpr std::string_view kMinMasters = "min-masters";
 inline constexpr std::string_view kRandomNode = "random";
@@ -19,7 +19,7 @@ constexpr bool is_locator(std::string_view text) {
   return text == kClientLocal || text == kMinMasters || text == kRandomNode;
 }
 
-// Newer names of RabbitMQ stand for the strategy that balances queues.
+// Returns the locator for a name. RabbitMQ's newer names map to the strategy that balances queues.
 constexpr std::string_view locator_named(std::string_view name) {
   return name == "balanced" || name == "least-leaders" ? kMinMasters : name;
 }
@@ -29,10 +29,10 @@ struct QueuePlacement {
   ShardIndex declared_on = 0;
 };
 
-// The argument of the queue takes precedence over its policy, and the policy over `locator`; for a queue with members
-// the policy comes first. Exclusive queues are always local. Other locators choose among the nodes that are running,
-// not draining and no witness; if there is none, the queue is local. `proposed_owners`: of queues that the catalog does
-// not have yet, and which count for min-masters.
+// Chooses the owner of a new queue. The queue's argument takes precedence over its policy, and the policy over
+// `locator`; for a queue with members the policy comes first. Exclusive queues are always local. Other locators choose
+// among the nodes that are running, not draining and not a witness; if there is none, the queue is local.
+// `proposed_owners`: the owners of queues that are not in the catalog yet, which count for min-masters.
 QueuePlacement place_queue(const Catalog& catalog, SessionRef self, const QueueDefinition& wanted,
                            std::string_view locator, Rng& rng, std::span<const NodeId> proposed_owners = {});
 

@@ -8,17 +8,18 @@
 
 namespace warren::broker::session {
 
-// The node's settings.
+// The node's default settings for new queues.
 struct QueueDefaults {
-  QueueType type = QueueType::classic;  // unless the vhost names one
+  QueueType type = QueueType::classic;  // applies unless the vhost sets a default type
   std::uint8_t quorum_members = 0;      // zero: kDefaultGroupSize
   bool relaxes_redeclaration = false;   // see check_equivalence()
-  // For quorum queues that behave like those of RabbitMQ 4.
+  // These make quorum queues behave like those of RabbitMQ 4.
   std::optional<std::uint32_t> quorum_delivery_limit = {};
   std::uint8_t quorum_max_priority = 0;  // zero: no priorities
 };
 
-// Returns the type that the declaration asks for. A default gives way to classic if it does not allow such a queue.
+// Returns the type that the declaration asks for. Falls back to classic if the default type does not support such a
+// queue.
 QueueType wanted_type(const QueueDefinition& wanted, QueueType default_type);
 
 // Gives a new queue with members its x-queue-type, and the number of members that counts if no argument names one. A

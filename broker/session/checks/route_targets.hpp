@@ -11,16 +11,16 @@ namespace warren::broker::session {
 
 struct RouteTargets {
   std::vector<QueueRef> queues;
-  std::vector<NodeId> remote_nodes;   // other nodes whose loss rejects a publish to them, each once
-  std::vector<QueueRef> unavailable;  // the other queues of the route
-  std::size_t ending = 0;             // those of `queues` that have probably ended with their node
-  bool has_numbered = false;          // the publishes to any of `queues`
-  bool are_numbered = false;          // the publishes to all of `queues`
+  std::vector<NodeId> remote_nodes;   // distinct other nodes whose loss would reject the publish
+  std::vector<QueueRef> unavailable;  // the route's queues that are not in `queues`
+  std::size_t ending = 0;             // how many of `queues` have probably ended with their node
+  bool has_numbered = false;          // publishes to at least one of `queues` are numbered
+  bool are_numbered = false;          // publishes to all of `queues` are numbered
   bool may_lack_queues = false;       // the route is empty, but this node's definitions may be out of date
 
   // Whether a mandatory message must be returned.
   bool is_unroutable() const { return queues.size() == ending; }
-  // Whether a confirm would promise more than this node knows.
+  // Whether the publish must be nacked, because a confirm would promise more than this node knows.
   bool must_reject() const { return !unavailable.empty() || may_lack_queues; }
 };
 
@@ -29,9 +29,10 @@ inline bool is_available(const Catalog& catalog, NodeId node, NodeId self) {
   return node == self || catalog.node_available(node);
 }
 
-// The result is valid for one revision of the catalog. A single node needs no lookups.
+// Fills `targets` for a route. The result is valid for one revision of the catalog. A single node needs no lookups.
 void resolve_targets(const Catalog& catalog, NodeId self, std::span<const QueueRef> route, RouteTargets& targets);
-// Does the same for a route that was found earlier, when the slots of partitioned queues may have been elsewhere.
+// Like resolve_targets(), for a route that was computed earlier, since when the slots of partitioned queues may have
+// moved.
 void resolve_buffered(const Catalog& catalog, NodeId self, const Message& message, std::span<QueueRef> route,
                       RouteTargets& targets);
 

@@ -77,12 +77,13 @@ MethodError check_any_permission(MethodContext& ctx, Resource resource, std::str
   return refusal_of(access_to(ctx.session, resource, Permission::configure, name), ctx.session);
 }
 
-// Operators and health checks do not wait for a silent node: they want to know, and have time limits of their own.
+// Operators and health checks do not wait for an unresponsive node: they want to know, and have time limits of their
+// own.
 bool is_operator(const SessionState& session) {
   return session.client.internal && session.client.link == LinkRole::none;
 }
 
-// A removal must not wait, or it could take effect long after its client has given up.
+// A removal must not wait, or it could take effect long after its client has stopped waiting.
 bool is_removal(amqp::MethodId method) { return method == amqp::QueuePurge::id || method == amqp::QueueDelete::id; }
 
 bool can_use_node(const MethodContext& ctx, NodeId node) {

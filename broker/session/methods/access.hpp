@@ -1,5 +1,4 @@
-// Checks before a method uses an exchange or a queue: permissions (docs/reference/conformance.md, 8.7), existence and
-// availability.
+// Checks before a method uses an exchange or a queue: permissions, existence and availability.
 //
 // If only the user's backend knows a permission, its check asks the backend, makes the channel wait, and returns an
 // error so that the handler ends. The caller of the handler drops that error; see waits_for_backend().
@@ -17,14 +16,15 @@ namespace warren::broker::session {
 
 using access::Permission;
 
-// Call it after the checks of a method. True: the method must run again when the backend has answered. False: the
-// channel forgets the answers that the method has waited for.
+// Call after the checks of a method. Returns true if the method must run again when the backend has answered. Otherwise
+// discards the answers that the method has collected.
 inline bool waits_for_backend(Channel& channel) {
   if (channel.awaiting == ChannelWait::backend_reply) return true;
   channel.backend_answers.reset();
   return false;
 }
-// Notes the reply to a question of these checks, and ignores others. Returns the channel that waits for it, or null.
+// Records a backend's reply to one of these checks, and ignores other replies. Returns the channel that waits for it,
+// or null.
 Channel* take_access_reply(access::RequestId id, const access::BackendReply& reply, SessionState& session,
                            Channels& channels, SessionContext& context);
 
@@ -32,8 +32,8 @@ Channel* take_access_reply(access::RequestId id, const access::BackendReply& rep
 MethodError check_exchange_permission(MethodContext& ctx, Permission right, std::string_view exchange);
 MethodError check_queue_permission(MethodContext& ctx, Permission right, std::string_view queue);
 
-// For a passive declare: return 403 if the user has none of the three permissions, unless the settings need none. The
-// exchanges that every vhost has need none.
+// For a passive declare: returns 403 if the user has none of the three permissions, unless the settings waive this
+// check. The predeclared exchanges need no permission.
 MethodError check_any_exchange_permission(MethodContext& ctx, std::string_view exchange);
 MethodError check_any_queue_permission(MethodContext& ctx, std::string_view queue);
 
@@ -63,7 +63,7 @@ MethodError check_binding_access(MethodContext& ctx, const Bind& bind);
 
 // Returns 404 if the queue's owner is down.
 MethodError check_owner_up(const MethodContext& ctx, const QueueDefinition& queue);
-// For a partitioned queue the check above needs one partition, and this one all.
+// Like check_owner_up(), but requires the owners of all partitions of a partitioned queue instead of just one.
 MethodError check_all_owners_up(const MethodContext& ctx, const QueueDefinition& queue);
 ClientError owner_down_error(const MethodContext& ctx, const QueueDefinition& queue);
 // The error for a method that needs a queue or partition which cannot serve it.
@@ -75,7 +75,7 @@ bool must_await_cluster(const MethodContext& ctx, const ClientError& error);
 // Returns the queue if this session may delete it: it exists, its owner is up, and it is not exclusive to another
 // connection.
 Result<const QueueDefinition*, ClientError> find_deletable_queue(const MethodContext& ctx, std::string_view name);
-// Does the same for all other methods, which also need a type that this version supports.
+// Like find_deletable_queue(), but also requires a queue type that this version supports. Used by all other methods.
 Result<const QueueDefinition*, ClientError> find_usable_queue(const MethodContext& ctx, std::string_view name);
 
 }  // namespace warren::broker::session

@@ -70,7 +70,7 @@ void write_delivery(MethodContext& ctx, ChannelConsumer& consumer, const Deliver
 // Returns the message's properties, with the counter as a header if there is one. Valid until the next call.
 std::string_view delivered_properties(MethodContext& ctx, const Message& message, CounterKind kind,
                                       std::uint64_t counter);
-// A queue has confirmed or rejected these publishes. Their confirms are sent at the end of the step.
+// Records that a queue has confirmed or rejected these publishes. Their confirms are sent at the end of the step.
 void record_confirms(MethodContext& ctx, std::uint64_t first, std::uint64_t last, bool rejected);
 void on_pause_ok(MethodContext& ctx, const PauseOk& paused);
 void on_consumer_cancelled(MethodContext& ctx, const ConsumerCancelled& lost);
@@ -81,9 +81,9 @@ void send_consumer_cancels(MethodContext& ctx);
 
 // ---- lost nodes and owner changes ----
 
-// The node is lost. Consumers of its queues are resubscribed if the queue still exists, now or when its owner returns,
-// and cancelled otherwise. Its deliveries cannot be acked any more; its unconfirmed publishes are rejected. Returns
-// whether the channel waits for a reply of the node: call retry_request() then.
+// Handles the loss of a node. Consumers of its queues are resubscribed if the queue still exists, now or when its owner
+// returns, and cancelled otherwise. Its deliveries cannot be acked any more; its unconfirmed publishes are rejected.
+// Returns whether the channel waits for a reply of the node: call retry_request() then.
 bool handle_node_down(MethodContext& ctx, const NodeLoss& lost);
 // Rejects the publishes that queues on the node have not confirmed.
 void reject_unconfirmed(MethodContext& ctx, NodeId node);
@@ -94,16 +94,16 @@ void resume_consumers(MethodContext& ctx, const NodeLoss& found);
 void reject_forwarded_to(MethodContext& ctx, NodeId node);
 // Rejects publishes to the previous owners: they may have forwarded them to owners that are unknown here and gone.
 void reject_from_former_owners(MethodContext& ctx, std::span<const OwnerChanged> moves);
-// The queues have new epochs. Resubscribes their consumers, and lets either owner confirm after a transfer. Returns
+// Handles new epochs of queues. Resubscribes their consumers, and lets either owner confirm after a transfer. Returns
 // whether the channel waits for a reply of an older epoch: call retry_request() then.
 bool handle_owner_changes(MethodContext& ctx, std::span<const OwnerChanged> moves);
-// The awaited reply will not arrive. Sends the request to the queue's current owner, or completes the method without
-// one.
+// Called when the awaited reply will not arrive. Sends the request to the queue's current owner, or completes the
+// method if there is none.
 MethodError retry_request(MethodContext& ctx, const NodeLoss& lost);
 
 // ---- shared by the handlers ----
 
-// The error for a late ack.
+// The error for a delivery that was not acked within the consumer timeout.
 ClientError consumer_timeout_error(ChannelNumber channel, std::int64_t timeout_ms);
 
 // Ends the channel: cancels its consumers and requeues its unacked deliveries. Discards an uncommitted transaction, and
@@ -113,8 +113,8 @@ void abandon_channel(MethodContext& ctx);
 // Replies to tx.commit once all its publishes are confirmed or rejected. Fails if a queue has rejected one of them.
 MethodError finish_commit(MethodContext& ctx);
 
-// The channel ends during a commit: processes the remaining acks unless they are deferred, and passes the remaining
-// publishes to the shard.
+// For a channel that closes during a commit: processes the remaining acks unless they are deferred, and passes the
+// remaining publishes to the shard.
 void detach_commit(MethodContext& ctx);
 // Drops buffered publishes, and makes deliveries with a buffered ack unacked again. Requires: the channel has a
 // transaction.
@@ -124,9 +124,9 @@ void discard_transaction(MethodContext& ctx);
 // at the end of the next step.
 bool send_window_updates(MethodContext& ctx);
 
-// The request for a basic.get from this queue or partition. A replicated queue is always asked for a message that
-// needs an ack. Otherwise it could replicate the removal and fail over before its reply has left, and the repeated
-// request would get the next message. For a client that sends no ack, on_get_reply() sends it.
+// Builds the request for a basic.get from this queue or partition. A replicated queue is always asked for a message
+// that needs an ack. Otherwise it could replicate the removal and fail over before its reply has left, and the repeated
+// request would get the next message. For a client that sends no ack, on_get_reply() sends the ack.
 inline Get get_request(const MethodContext& ctx, const QueueDefinition& queue, bool no_ack) {
   return {ctx.session.self, ctx.channel.ref, no_ack && queue.mirrors.empty()};
 }
@@ -138,7 +138,7 @@ void request_removal(MethodContext& ctx, const QueueDefinition& queue, QueueComm
 
 // Executes acks that a transaction has buffered, or that were parked.
 void ack_buffered(MethodContext& ctx, const BufferedAck& buffered);
-// Removes such acks without effect, so that their deliveries are unacked again.
+// Discards buffered or parked acks, so that their deliveries are unacked again.
 void undo_acks(MethodContext& ctx, Ring<BufferedAck>& acks);
 
 // Requeues all unacked deliveries of the channel. Requires: the channel has no consumers.
@@ -150,7 +150,7 @@ void update_pauses(MethodContext& ctx);
 // Sends a message with its content to the client. Requires: the caller has sent the method that announces it.
 void write_content(SessionState& session, ChannelNumber channel, const MessageRef& message);
 
-// Sends only the body; large parts by reference.
+// Sends only the message's body. Large parts are referenced instead of copied.
 void write_body(SessionState& session, ChannelNumber channel, const MessageRef& message);
 
 // Sends the confirms that are due.
@@ -164,7 +164,7 @@ void return_unroutable(MethodContext& ctx, const MessageRef& message);
 std::uint64_t expect_confirms(MethodContext& ctx, UnconfirmedPublishes& confirms, const RouteTargets& targets,
                               bool is_withheld = false);
 
-// Leaves a publish of this channel to the shard, to be routed again.
+// Hands a publish of this channel over to the shard, which will route it again.
 void keep_provisional(MethodContext& ctx, ProvisionalRoute route);
 
 // Sends the message to the queues. Sequence 0: no confirm is requested.

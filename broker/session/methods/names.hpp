@@ -18,7 +18,7 @@ std::string clean_name(std::string_view name);
 // Returns the name, or if it is empty the queue last declared on the channel. Fails with 404 if there is none.
 Result<std::string, ClientError> queue_name_or_last(const MethodContext& ctx, std::string_view name);
 
-// 405: the queue is exclusive to another connection.
+// Returns the 405 error for a queue that is exclusive to another connection.
 ClientError queue_locked_error(std::string_view queue, std::string_view vhost);
 
 // Returns `prefix` and 22 random characters of the URL-safe base64 alphabet.
@@ -31,14 +31,14 @@ struct ReplyAddress {
   std::uint64_t secret = 0;
 };
 std::string print_reply_address(const ReplyAddress& address);
-// Returns nothing if the name is no reply address.
+// Parses a direct reply-to address. Returns nullopt if the name is not one.
 std::optional<ReplyAddress> read_reply_address(std::string_view name);
 
 // Returns the address of this channel's direct reply-to consumer, or an empty string.
 std::string own_reply_address(const MethodContext& ctx);
 
-// Whether a client may reach the channel's direct reply-to consumer. It must know the secret and be in the same vhost.
-// `vhost`: that of the client.
+// Whether a client may reach the channel's direct reply-to consumer. The client must know the secret and be in the same
+// vhost. `vhost` is the client's vhost.
 bool may_reach_reply_consumer(const MethodContext& ctx, std::uint64_t secret, VhostId vhost);
 
 }  // namespace warren::broker::session

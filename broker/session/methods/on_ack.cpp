@@ -1,4 +1,4 @@
-// basic.ack, nack, reject and recover (docs/reference/conformance.md, 8.5).
+// basic.ack, nack, reject and recover.
 #include <fmt/core.h>
 
 #include <algorithm>

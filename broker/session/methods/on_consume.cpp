@@ -1,4 +1,4 @@
-// basic.qos, consume, cancel and get (docs/reference/conformance.md, 8.5).
+// basic.qos, consume, cancel and get.
 #include <fmt/core.h>
 
 #include <algorithm>

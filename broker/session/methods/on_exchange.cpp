@@ -1,4 +1,4 @@
-// Methods of the class exchange (docs/reference/conformance.md, 8.2).
+// Methods of the class exchange.
 #include <string>
 
 #include "broker/catalog/checks.hpp"

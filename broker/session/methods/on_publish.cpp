@@ -1,4 +1,4 @@
-// basic.publish, from the complete content to the queues (docs/reference/conformance.md, 8.4).
+// basic.publish, from the complete content to the queues.
 #include <fmt/core.h>
 
 #include <algorithm>

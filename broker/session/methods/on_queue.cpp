@@ -1,4 +1,4 @@
-// Methods of the class queue (docs/reference/conformance.md, 8.3).
+// Methods of the class queue.
 #include <string>
 #include <utility>
 

@@ -1,4 +1,4 @@
-// Methods of the class tx (docs/reference/conformance.md, 8.4).
+// Methods of the class tx.
 #include <algorithm>
 #include <iterator>
 #include <utility>

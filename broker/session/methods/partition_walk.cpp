@@ -29,7 +29,7 @@ std::uint32_t sum_of(const std::vector<std::uint32_t>& counts) {
 bool ask(MethodContext& ctx, const QueueDefinition& first, std::size_t number, const QueueCommand& request) {
   const QueueDefinition* partition = ctx.step.catalog.queue(first.partitioning->partitions[number]);
   if (partition == nullptr || !is_available(ctx.step.catalog, partition->owner, ctx.session.self.node)) return false;
-  // A silent partition must not hold up the use of the other ones. Only a purge and a deletion need them all.
+  // An unresponsive partition must not hold up the use of the other ones. Only a purge and a deletion need them all.
   const bool is_unresponsive =
       partition->owner != ctx.session.self.node && !ctx.step.catalog.node_reachable(partition->owner);
   const bool is_removal = std::holds_alternative<Purge>(request) || std::holds_alternative<Delete>(request);

@@ -1,6 +1,6 @@
 // Asks the partitions of a queue one after the other, for methods that concern the whole queue. The handler of the
-// method runs again after each reply, and calls the same function until that has a result. Partitions whose owner is
-// down are skipped.
+// method runs again after each reply, and calls the same function until that returns a result. Partitions whose owner
+// is down are skipped.
 #pragma once
 
 #include <cstdint>
@@ -38,8 +38,8 @@ std::optional<std::uint64_t> collect_agreements(MethodContext& ctx, const QueueD
 // Whether collect_agreements() has begun for this queue.
 bool is_collecting_agreements(const Channel& channel, const QueueDefinition& first);
 
-// Asks the partitions that have messages in turn. Returns none if every partition has answered, and none of them
-// delivers a message.
+// Tries basic.get on each partition that contains messages. Returns none if every partition has answered, and none of
+// them delivers a message.
 std::optional<PartitionDelay> get_from_partitions(MethodContext& ctx, const QueueDefinition& first, bool no_ack);
 
 // Returns the outcome of a method that is delayed for this reason. For an unresponsive partition, the error makes the
@@ -51,8 +51,8 @@ inline bool is_walking(const Channel& channel) {
   return channel.partitions != nullptr && channel.partitions->walk &&
          channel.partitions->walk->asked_queue == channel.pending_request.queue.id;
 }
-// Returns whether the walk continues after this reply. Otherwise it is a DeleteReply that does not agree, or a GetReply
-// with a message, whose `remaining` now counts all partitions.
+// Adds a partition's reply to the walk, and returns whether the walk continues. It ends at a DeleteReply that does not
+// agree, or at a GetReply with a message, whose `remaining` then counts all partitions.
 bool add_to_walk(Channel& channel, QueueEvent& reply);
 
 }  // namespace warren::broker::session

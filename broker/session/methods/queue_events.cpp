@@ -1,4 +1,4 @@
-// Queue events for the client (deliveries and confirms), and the end of a channel (docs/reference/conformance.md, 8.1).
+// Queue events for the client (deliveries and confirms), and the end of a channel.
 #include <fmt/core.h>
 
 #include <algorithm>

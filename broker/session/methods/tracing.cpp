@@ -71,7 +71,7 @@ Table common_headers(const MethodContext& ctx, const Message& message, const Pro
   return table;
 }
 
-// Null: no queue gets copies of this message.
+// Returns null if no queue receives traces of this message.
 const Exchange* trace_exchange(const MethodContext& ctx, const Message& message) {
   if (message.exchange() == kTraceExchange) return nullptr;
   const Exchange* exchange = ctx.step.catalog.find_exchange(ctx.session.vhost, kTraceExchange);

@@ -15,12 +15,12 @@ inline bool is_traced(const MethodContext& ctx) {
   return ctx.step.catalog.tenants().has_traced_vhost() && is_vhost_traced(ctx);
 }
 
-// The client has published the message to these queues. `more_keys`: from the headers CC and BCC. Uses the router.
-// Requires: is_traced().
+// Traces a message that the client has published to these queues. `more_keys`: the keys from the headers CC and BCC.
+// Uses the router. Requires: is_traced().
 void trace_publish(MethodContext& ctx, const Message& message, std::span<const std::string_view> more_keys,
                    std::span<const QueueRef> queues);
-// The client gets the message from the queue. Requires: is_traced(). Under a memory or disk alarm, which stops
-// publishers but not consumers, there are no copies.
+// Traces a delivery from the queue to the client. Requires: is_traced(). Under a memory or disk alarm, which stops
+// publishers but not consumers, nothing is traced.
 void trace_delivery(MethodContext& ctx, const Message& message, QueueId queue, bool redelivered);
 
 }  // namespace warren::broker::session

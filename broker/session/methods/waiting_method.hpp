@@ -19,21 +19,21 @@
 
 namespace warren::broker::session {
 
-// Runs the handler of a method frame for the first time. Requires: the payload has a method id, and the channel waits
-// for nothing.
+// Runs the handler of a method frame for the first time. Requires: the payload contains a method id, and the channel
+// waits for nothing.
 MethodError start_method(MethodContext& ctx, std::string_view payload);
 // Runs the handler of the waiting method again. Requires: Channel::awaiting was reset, as for the functions below.
 MethodError retry_method(MethodContext& ctx);
 
 // Fails the method with the controller's error, or retries it.
 MethodError on_proposal_reply(MethodContext& ctx, ProposalReply& reply);
-// Requires: is_awaited() was true for the event.
+// Continues the waiting method with a queue's reply. Requires: is_awaited() was true for the event.
 MethodError on_queue_reply(MethodContext& ctx, QueueEvent& event);
 
 // Whether the event is the reply that the channel waits for.
 bool is_awaited(const Channel& channel, const QueueEvent& event);
-// Whether the event completes the method even if it comes from a former owner. That is so for a new consumer without
-// acks: the deliveries behind the reply may be the last copies of their messages, and must follow basic.consume-ok.
+// Whether the event completes the method even if it comes from a former owner. That is the case for a new no-ack
+// consumer: the deliveries after the reply may be the last copies of their messages, and must follow basic.consume-ok.
 bool takes_late_reply(const Channel& channel, const QueueEvent& event);
 
 }  // namespace warren::broker::session

@@ -12,11 +12,11 @@ namespace warren::broker::session {
 // The next owner would deliver a message again whose ack the former one had not replicated. AMQP allows that, but it
 // can be avoided: the channel keeps its last acks, and repeats them to the new owner (repeat_acks()).
 //
-// An owner delivers a further message in the place of an acked one only when its mirrors have the ack. So a consumer
-// loses at most as many acks as its prefetch limit, and that many ranges are enough.
+// An owner delivers a further message in the place of an acked one only when its mirrors have received the ack. So a
+// consumer loses at most as many acks as its prefetch limit, and that many ranges are enough.
 //
 // The acks that the session sends for a basic.get with no-ack are kept here too, also those to a mirrored classic
-// queue. They are not repeated there, but show that the client has the message already (ack_for_client()).
+// queue. They are not repeated there, but show that the client has already received the message (ack_for_client()).
 struct RecentAcks {
   static constexpr std::size_t kRangesMin = 16;
   static constexpr std::size_t kRangesMax = 1024;
@@ -25,10 +25,10 @@ struct RecentAcks {
     QueueRef queue;  // with the last epoch to which it was sent
     Position first = 0;
     Position last = 0;
-    AckOutcome outcome = AckOutcome::acked;  // or rejected: both are final, and so can be repeated
+    AckOutcome outcome = AckOutcome::acked;  // `acked` or `rejected`: both are final, and so can be repeated
   };
   Ring<Range> ranges;              // oldest first
-  std::size_t limit = kRangesMin;  // of `ranges`; it only grows (expect_acks)
+  std::size_t limit = kRangesMin;  // maximum size of `ranges`; only grows (expect_acks)
 };
 
 }  // namespace warren::broker::session

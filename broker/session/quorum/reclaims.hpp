@@ -1,6 +1,6 @@
 // Hides a change of the owner of a quorum queue from a channel (docs/internals/failover.md, step 5). The new owner
 // knows which messages were delivered, but not to which channel. So each channel reports which of them its client has
-// acked, and *reclaims* those that it still has. These stay unacked under their old delivery tags, and are not
+// acked, and *reclaims* those that it still holds. These stay unacked under their old delivery tags, and are not
 // delivered again.
 #pragma once
 
@@ -18,14 +18,15 @@ inline bool keeps_deliveries(const QueueDefinition& queue) {
 
 // Makes room for the acks of a consumer with this prefetch limit (0: none), if the queue is a quorum queue.
 void expect_acks(MethodContext& ctx, const QueueDefinition& queue, std::uint16_t prefetch);
-// Requires: Channel::recent_acks is not null.
+// Remembers an ack, to repeat it after a failover. Requires: Channel::recent_acks is not null.
 void remember_ack(MethodContext& ctx, const RecentAcks::Range& acked);
 // Acks a message of a replicated queue, of any type, for a client whose basic.get has no-ack (see get_request()).
-// Returns false if the client has the message already: the new owner of a classic queue takes no acks for the former
-// one, and offers it again.
+// Returns false if the client has already received the message: the new owner of a classic queue takes no acks for the
+// former one, and offers it again.
 bool ack_for_client(MethodContext& ctx, const GetReply& got);
 
-// Both send to each new epoch once. The first must precede the new subscriptions, and the second must follow them.
+// These functions send the channel's recent acks and its reclaims, once to each new epoch. The acks must precede the
+// new subscriptions, and the reclaims must follow them.
 void repeat_acks(MethodContext& ctx);
 void reclaim_deliveries(MethodContext& ctx);
 
