@@ -73,7 +73,7 @@ TEST_CASE_FIXTURE(Chain, "guest may connect only from localhost, unless the oper
   CHECK(result().status == Result::accepted);
 }
 
-TEST_CASE_FIXTURE(Chain, "loopback_users covers every spelling that a directory accepts") {
+TEST_CASE_FIXTURE(Chain, "loopback_users covers every spelling that an LDAP directory accepts") {
   rules.loopback_users = {"ann", "Jo Strauß", "иван"};
   const auto from_other_host = [this](Backend backend, const std::string& name) {
     rules.chain = {only(backend)};
@@ -92,7 +92,7 @@ TEST_CASE_FIXTURE(Chain, "loopback_users covers every spelling that a directory 
     CHECK(from_other_host(Backend::ldap, name) == Result::accepted);
 }
 
-TEST_CASE_FIXTURE(Chain, "guesses at all spellings of a directory's user are throttled together") {
+TEST_CASE_FIXTURE(Chain, "guesses at all spellings of an LDAP user are throttled together") {
   CHECK(throttled_name({"ANN ", "guess"}, rules) == "ANN ");
   rules.chain = {only(Backend::ldap)};
   CHECK(throttled_name({"ANN ", "guess"}, rules) == "ann");

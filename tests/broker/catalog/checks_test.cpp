@@ -35,17 +35,17 @@ TEST_CASE("object descriptions and errors for missing objects read as in RabbitM
   CHECK(queue_not_found("nope", "/").code == ReplyCode::not_found);
 }
 
-TEST_CASE("8.2/95 a missing exchange reads as in RabbitMQ") {
+TEST_CASE("a missing exchange reads as in RabbitMQ") {
   CHECK(exchange_not_found("nox", "/").text == "no exchange 'nox' in vhost '/'");
   CHECK(exchange_not_found("nox", "/").code == ReplyCode::not_found);
 }
 
-TEST_CASE("8.2/90 an exchange of another type is not equivalent") {
+TEST_CASE("an exchange of another type is not equivalent") {
   CHECK(inequivalence(exchange("direct"), exchange("fanout")) ==
         "inequivalent arg 'type' for exchange 'x1' in vhost '/': received 'fanout' but current is 'direct'");
 }
 
-TEST_CASE("8.2/91 an exchange with other flags is not equivalent, and flags are compared in order") {
+TEST_CASE("an exchange with other flags is not equivalent, and flags are compared in order") {
   const ExchangeDefinition existing = exchange("direct");
   ExchangeDefinition wanted = exchange("direct");
   wanted.internal = true;
@@ -59,7 +59,7 @@ TEST_CASE("8.2/91 an exchange with other flags is not equivalent, and flags are 
         "inequivalent arg 'durable' for exchange 'x1' in vhost '/': received 'false' but current is 'true'");
 }
 
-TEST_CASE("8.2/92 an exchange with another alternate exchange is not equivalent") {
+TEST_CASE("an exchange with another alternate exchange is not equivalent") {
   const auto with = [](amqp::Value value) { return exchange("direct", table({{"alternate-exchange", value}})); };
   CHECK(inequivalence(exchange("direct"), with("ae")) ==
         "inequivalent arg 'alternate-exchange' for exchange 'x1' in vhost '/': received the value 'ae' of type "
@@ -72,30 +72,30 @@ TEST_CASE("8.2/92 an exchange with another alternate exchange is not equivalent"
   CHECK_FALSE(check_exchange_equivalence(with("ae"), with("ae"), "/"));
 }
 
-TEST_CASE("8.2/93 other arguments are not compared") {
+TEST_CASE("other arguments are not compared") {
   CHECK_FALSE(check_exchange_equivalence(exchange("direct"), exchange("direct", table({{"x-foo", 1}})), "/"));
 }
 
-TEST_CASE("8.2/94 an unknown exchange type is rejected") {
+TEST_CASE("an unknown exchange type is rejected") {
   CHECK(text(check_exchange_type("nonesuch"), ReplyCode::precondition_failed) == "unknown exchange type 'nonesuch'");
   CHECK(text(check_exchange_type("none"), ReplyCode::precondition_failed) == "invalid exchange type 'none'");
   CHECK_FALSE(check_exchange_type("topic"));
 }
 
-TEST_CASE("8.2/97 the name of the default exchange is rejected") {
+TEST_CASE("the name of the default exchange is rejected") {
   CHECK(text(check_not_default_exchange(""), ReplyCode::access_refused) ==
         "operation not permitted on the default exchange");
   CHECK_FALSE(check_not_default_exchange("x"));
 }
 
-TEST_CASE("8.2/98 a reserved exchange name is rejected") {
+TEST_CASE("a reserved exchange name is rejected") {
   CHECK(text(check_exchange_name_not_reserved("amq.zzz"), ReplyCode::access_refused) ==
         "exchange name 'amq.zzz' contains reserved prefix 'amq.*'");
   CHECK_FALSE(check_exchange_name_not_reserved("amq"));
   CHECK_FALSE(check_exchange_name_not_reserved("amqp.x"));
 }
 
-TEST_CASE("8.2/100 an alternate exchange that is not a string is rejected") {
+TEST_CASE("an alternate exchange that is not a string is rejected") {
   ExchangeDefinition wanted = exchange("direct", table({{"alternate-exchange", 1}}));
   wanted.name = "x3";
   CHECK(text(check_alternate_exchange(wanted, "/"), ReplyCode::precondition_failed) ==

@@ -16,7 +16,7 @@ std::size_t size(const auto& bindings) {
 
 }  // namespace
 
-TEST_CASE("8.2/106 8.2/107 8.2/108 bind reports a missing exchange or queue, the source first") {
+TEST_CASE("bind reports a missing exchange or queue, the source first") {
   CatalogFixture world;
   world.declare_queue("q");
   const ClientError queue = world.expect_error(world.queue_binding("amq.direct", "nq"));
@@ -26,7 +26,7 @@ TEST_CASE("8.2/106 8.2/107 8.2/108 bind reports a missing exchange or queue, the
   CHECK(world.expect_error(world.queue_binding("nx", "nq")).text == "no exchange 'nx' in vhost '/'");
 }
 
-TEST_CASE("8.2/109 8.2/111 the default exchange cannot be bound or unbound, on either end") {
+TEST_CASE("the default exchange cannot be bound or unbound, on either end") {
   CatalogFixture world;
   world.declare_queue("q");
   for (const Bind& bind : {world.queue_binding("", "q"), world.exchange_binding("", "amq.topic"),
@@ -38,7 +38,7 @@ TEST_CASE("8.2/109 8.2/111 the default exchange cannot be bound or unbound, on e
   CHECK(world.apply(Unbind{world.exchange_binding("nx", "amq.topic")}).empty());
 }
 
-TEST_CASE("8.2/110 unbinding a missing binding changes nothing") {
+TEST_CASE("unbinding a missing binding changes nothing") {
   CatalogFixture world;
   world.declare_queue("q");
   const Revision before = world.catalog().revision();
@@ -48,7 +48,7 @@ TEST_CASE("8.2/110 unbinding a missing binding changes nothing") {
   CHECK(world.catalog().revision() == before);
 }
 
-TEST_CASE("8.2/113 the same key with other arguments is another binding, and unbind removes exactly one") {
+TEST_CASE("the same key with other arguments is another binding, and unbind removes exactly one") {
   CatalogFixture world;
   world.declare_queue("q");
   const amqp::Table one = table({{"a", 1}, {"b", "x"}});

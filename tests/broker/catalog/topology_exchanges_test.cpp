@@ -10,7 +10,7 @@ DeclareExchange declare(ExchangeDefinition wanted) { return {std::move(wanted)};
 
 }  // namespace
 
-TEST_CASE("8.2/89 declaring an exchange again changes nothing") {
+TEST_CASE("declaring an exchange again changes nothing") {
   CatalogFixture world;
   CHECK(count_changes<ExchangeCreated>(world.declare_exchange("x", "topic")) == 1);
   const ExchangeId id = world.exchange_record("x").definition.id;
@@ -35,7 +35,7 @@ TEST_CASE("a declared exchange has the requested properties, but not the request
   CHECK(stored.arguments == wanted.arguments);
 }
 
-TEST_CASE("8.2/99 amq.direct can be declared only with its own properties") {
+TEST_CASE("amq.direct can be declared only with its own properties") {
   CatalogFixture world;
   ExchangeDefinition wanted = world.exchange_definition("amq.direct", "direct");
   CHECK(world.expect_error(declare(wanted)).text ==
@@ -44,13 +44,13 @@ TEST_CASE("8.2/99 amq.direct can be declared only with its own properties") {
   CHECK(world.apply(declare(wanted)).empty());
 }
 
-TEST_CASE("8.2/97 the default exchange cannot be declared, and the type is checked first") {
+TEST_CASE("the default exchange cannot be declared, and the type is checked first") {
   CatalogFixture world;
   CHECK(world.expect_error(declare(world.exchange_definition("", "direct"))).code == ReplyCode::access_refused);
   CHECK(world.expect_error(declare(world.exchange_definition("", "nonesuch"))).code == ReplyCode::precondition_failed);
 }
 
-TEST_CASE("8.2/101 8.2/102 exchanges with a reserved name cannot be deleted, whether or not they exist") {
+TEST_CASE("exchanges with a reserved name cannot be deleted, whether or not they exist") {
   CatalogFixture world;
   CHECK(world.expect_error(DeleteExchange{world.vhost(), ""}).text ==
         "operation not permitted on the default exchange");
@@ -59,14 +59,14 @@ TEST_CASE("8.2/101 8.2/102 exchanges with a reserved name cannot be deleted, whe
   CHECK(world.expect_error(DeleteExchange{world.vhost(), "amq.nonexistent"}).code == ReplyCode::access_refused);
 }
 
-TEST_CASE("8.2/103 deleting a missing exchange changes nothing") {
+TEST_CASE("deleting a missing exchange changes nothing") {
   CatalogFixture world;
   const Revision before = world.catalog().revision();
   CHECK(world.apply(DeleteExchange{world.vhost(), "x"}).empty());
   CHECK(world.catalog().revision() == before);
 }
 
-TEST_CASE("8.2/104 8.2/105 an exchange is in use only as the source of a binding") {
+TEST_CASE("an exchange is in use only as the source of a binding") {
   CatalogFixture world;
   world.declare_exchange("x", "fanout");
   world.declare_exchange("y", "fanout");
@@ -99,7 +99,7 @@ TEST_CASE("deleting an exchange deletes the bindings from it and to it, and its 
   CHECK(world.exchange_record("x").definition.id > id);
 }
 
-TEST_CASE("8.2/119 an auto-delete exchange is deleted with its last unbind") {
+TEST_CASE("an auto-delete exchange is deleted with its last unbind") {
   CatalogFixture world;
   world.declare_queue("q");
   world.declare_auto_delete_exchange("x", "direct");
@@ -111,7 +111,7 @@ TEST_CASE("8.2/119 an auto-delete exchange is deleted with its last unbind") {
   CHECK_FALSE(world.has_exchange("x"));
 }
 
-TEST_CASE("8.2/120 an auto-delete exchange is deleted with the last queue bound to it") {
+TEST_CASE("an auto-delete exchange is deleted with the last queue bound to it") {
   CatalogFixture world;
   world.declare_queue("q1");
   world.declare_queue("q2");
@@ -123,8 +123,7 @@ TEST_CASE("8.2/120 an auto-delete exchange is deleted with the last queue bound 
   CHECK(deleted_exchanges(world.delete_queue("q2")) == Names{"x"});
 }
 
-TEST_CASE(
-    "8.2/121 deleting a destination exchange deletes the auto-delete exchanges bound to it, along the whole chain") {
+TEST_CASE("deleting a destination exchange deletes the auto-delete exchanges bound to it, along the whole chain") {
   CatalogFixture world;
   for (const char* name : {"a", "b", "c"}) world.declare_auto_delete_exchange(name, "fanout");
   world.declare_exchange("d", "fanout");
@@ -169,7 +168,7 @@ TEST_CASE("one command deletes a bounded number of an exchange's bindings, and t
   CHECK_FALSE(world.catalog().rest_of(command).has_value());
 }
 
-TEST_CASE("8.2/122 an auto-delete exchange that was never bound stays") {
+TEST_CASE("an auto-delete exchange that was never bound stays") {
   CatalogFixture world;
   world.declare_queue("q");
   world.declare_auto_delete_exchange("x", "direct");
@@ -178,7 +177,7 @@ TEST_CASE("8.2/122 an auto-delete exchange that was never bound stays") {
   CHECK(world.has_exchange("x"));
 }
 
-TEST_CASE("8.2/123 losing an inbound binding does not delete an auto-delete exchange") {
+TEST_CASE("losing an inbound binding does not delete an auto-delete exchange") {
   CatalogFixture world;
   world.declare_exchange("source", "fanout");
   world.declare_auto_delete_exchange("x", "fanout");

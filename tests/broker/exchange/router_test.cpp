@@ -70,7 +70,7 @@ TEST_CASE("exchanges route to other exchanges by the keys of the message") {
   CHECK(world.route("a", "the.beginning").empty());
 }
 
-TEST_CASE("8.2/116 a cycle of exchanges ends, with one message per queue") {
+TEST_CASE("a cycle of exchanges ends, with one message per queue") {
   CatalogFixture world;
   queues(world, {"qa", "qb"});
   world.declare_exchange("a", "fanout");
@@ -97,7 +97,7 @@ TEST_CASE("a long chain of exchanges with cycles is followed to its end") {
   CHECK(world.route("x0", "k") == Names{"q"});
 }
 
-TEST_CASE("8.2/118 an internal exchange is reached through a binding") {
+TEST_CASE("an internal exchange is reached through a binding") {
   CatalogFixture world;
   queues(world, {"q"});
   ExchangeDefinition internal = world.exchange_definition("i", "fanout");
@@ -109,7 +109,7 @@ TEST_CASE("8.2/118 an internal exchange is reached through a binding") {
   CHECK(world.route("x", "k") == Names{"q"});
 }
 
-TEST_CASE("8.2/124 an alternate exchange gets only the messages that its exchange does not match") {
+TEST_CASE("an alternate exchange gets only the messages that its exchange does not match") {
   CatalogFixture world;
   queues(world, {"q", "rest"});
   world.declare_exchange("x", "direct", with_alternate_exchange("ae"));
@@ -120,20 +120,20 @@ TEST_CASE("8.2/124 an alternate exchange gets only the messages that its exchang
   CHECK(world.route("x", "other") == Names{"rest"});
 }
 
-TEST_CASE("8.2/125 a missing alternate exchange is ignored until it is declared") {
+TEST_CASE("a missing alternate exchange is ignored until it is declared") {
   CatalogFixture world;
   queues(world, {"rest"});
   world.declare_exchange("x", "direct", with_alternate_exchange("ae"));
   CHECK(world.route("x", "k").empty());
   world.declare_exchange("ae", "fanout");
-  CHECK(world.route("x", "k").empty());  // 8.2/126: an alternate without bindings
+  CHECK(world.route("x", "k").empty());  // an alternate without bindings
   world.bind("ae", "rest");
   CHECK(world.route("x", "k") == Names{"rest"});
   world.apply(DeleteExchange{world.vhost(), "ae"});
   CHECK(world.route("x", "k").empty());
 }
 
-TEST_CASE("8.2/127 an exchange that matches an exchange without bindings does not use its alternate") {
+TEST_CASE("an exchange that matches an exchange without bindings does not use its alternate") {
   CatalogFixture world;
   queues(world, {"rest"});
   world.declare_exchange("x", "fanout", with_alternate_exchange("ae"));

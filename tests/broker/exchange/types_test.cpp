@@ -16,7 +16,7 @@ TEST_CASE("each type is found by its name, and names are unique") {
   for (const char* name : {"direct", "fanout", "topic", "headers"}) CHECK(names.contains(name));
 }
 
-TEST_CASE("8.2/139 types of other RabbitMQ plugins are unknown") {
+TEST_CASE("types of other RabbitMQ plugins are unknown") {
   for (const char* name : {"", "Direct", "nonesuch"}) CHECK(find_exchange_type(name) == nullptr);
 }
 

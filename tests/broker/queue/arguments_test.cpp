@@ -69,7 +69,7 @@ amqp::Value number(std::int64_t value) { return value; }
 
 }  // namespace
 
-TEST_CASE("8.3/155 an argument with a wrong type or value is rejected with RabbitMQ's error text") {
+TEST_CASE("an argument with a wrong type or value is rejected with RabbitMQ's error text") {
   const ArgumentCase lines[] = {
       {"x-queue-type", "foo", "\"unsupported queue type 'foo'\""},
       {"x-queue-type", std::int32_t{1}, "{unacceptable_type,signedint}"},
@@ -103,7 +103,7 @@ TEST_CASE("8.3/155 an argument with a wrong type or value is rejected with Rabbi
   }
 }
 
-TEST_CASE("8.3/156 the smallest allowed values are accepted") {
+TEST_CASE("the smallest allowed values are accepted") {
   const ArgumentCase lines[] = {
       {"x-message-ttl", std::int32_t{0}, ""},
       {"x-message-ttl", std::int64_t{315360000000}, ""},
@@ -125,11 +125,11 @@ TEST_CASE("8.3/156 the smallest allowed values are accepted") {
   }
 }
 
-TEST_CASE("8.3/146 unknown arguments pass") {
+TEST_CASE("unknown arguments pass") {
   CHECK(check(table({{"x-foo", std::int32_t{1}}, {"x-consumer-timeout", "soon"}})) == "fine");
 }
 
-TEST_CASE("8.3/157 arguments of other queue types are rejected with their name") {
+TEST_CASE("arguments of other queue types are rejected with their name") {
   for (const char* name : {"x-max-age", "x-quorum-initial-group-size"}) {
     CHECK(check(table({{name, std::int32_t{1}}})) ==
           "invalid arg '" + std::string(name) + "' for queue 'argq' in vhost '/' of queue type rabbit_classic_queue");
@@ -185,7 +185,7 @@ TEST_CASE("check_arguments and settings_of return the same settings") {
   CHECK_FALSE(settings_of(queue(table({{"x-max-length", "many"}})), nullptr).max_length);
 }
 
-TEST_CASE("8.3/141 a redeclaration with other durability or auto-delete is rejected, durability first") {
+TEST_CASE("a redeclaration with other durability or auto-delete is rejected, durability first") {
   QueueDefinition existing = queue(), wanted = queue();
   wanted.auto_delete = true;
   CHECK(redeclare(existing, wanted) ==
@@ -195,7 +195,7 @@ TEST_CASE("8.3/141 a redeclaration with other durability or auto-delete is rejec
         "inequivalent arg 'durable' for queue 'q1' in vhost '/': received 'false' but current is 'true'");
 }
 
-TEST_CASE("8.3/142 8.3/170 only the owner can redeclare an exclusive queue, and only as exclusive") {
+TEST_CASE("only the owner can redeclare an exclusive queue, and only as exclusive") {
   QueueDefinition mine = queue(), wanted = queue();
   mine.exclusive_owner = kOwnSession;
   const std::string text =
@@ -209,14 +209,14 @@ TEST_CASE("8.3/142 8.3/170 only the owner can redeclare an exclusive queue, and 
   CHECK(redeclare(mine, mine) == "fine");
 }
 
-TEST_CASE("8.3/172 durability is not compared for exclusive queues") {
+TEST_CASE("durability is not compared for exclusive queues") {
   QueueDefinition existing = queue(), wanted = queue();
   existing.exclusive_owner = wanted.exclusive_owner = kOwnSession;
   existing.durable = true;
   CHECK(redeclare(existing, wanted) == "fine");
 }
 
-TEST_CASE("8.3/143 an argument on one side only is reported with its type") {
+TEST_CASE("an argument on one side only is reported with its type") {
   const Table ttl = table({{"x-message-ttl", std::int32_t{1000}}});
   CHECK(redeclare(Table{}, ttl) ==
         "inequivalent arg 'x-message-ttl' for queue 'q1' in vhost '/': received the value '1000' of type 'signedint' "
@@ -226,12 +226,12 @@ TEST_CASE("8.3/143 an argument on one side only is reported with its type") {
         "of type 'signedint'");
 }
 
-TEST_CASE("8.3/144 different values are reported") {
+TEST_CASE("different values are reported") {
   CHECK(redeclare(table({{"x-message-ttl", std::int32_t{1000}}}), table({{"x-message-ttl", std::int32_t{2000}}})) ==
         "inequivalent arg 'x-message-ttl' for queue 'q1' in vhost '/': received '2000' but current is '1000'");
 }
 
-TEST_CASE("8.3/145 integers of different widths are equivalent, an integer and a double are not") {
+TEST_CASE("integers of different widths are equivalent, an integer and a double are not") {
   const Table existing = table({{"x-message-ttl", std::int32_t{1000}}});
   CHECK(redeclare(existing, table({{"x-message-ttl", std::int64_t{1000}}})) == "fine");
   CHECK(redeclare(existing, table({{"x-message-ttl", std::int16_t{1000}}})) == "fine");
@@ -240,11 +240,11 @@ TEST_CASE("8.3/145 integers of different widths are equivalent, an integer and a
         "inequivalent arg 'x-message-ttl' for queue 'q1' in vhost '/': received '1.0e3' but current is '1000'");
 }
 
-TEST_CASE("8.3/146 unknown arguments are not compared") {
+TEST_CASE("unknown arguments are not compared") {
   CHECK(redeclare(Table{}, table({{"x-foo", std::int32_t{1}}})) == "fine");
 }
 
-TEST_CASE("8.3/147 the classic type is equivalent to none, other types are not") {
+TEST_CASE("the classic type is equivalent to none, other types are not") {
   CHECK(redeclare(Table{}, table({{"x-queue-type", "classic"}})) == "fine");
   CHECK(redeclare(table({{"x-queue-type", "classic"}}), Table{}) == "fine");
   CHECK(redeclare(Table{}, table({{"x-queue-type", "quorum"}})) ==
@@ -252,7 +252,7 @@ TEST_CASE("8.3/147 the classic type is equivalent to none, other types are not")
         "but current is none");
 }
 
-TEST_CASE("8.5/208 a consumer's priority must be an integer, and stream arguments are rejected") {
+TEST_CASE("a consumer's priority must be an integer, and stream arguments are rejected") {
   const auto text = [](const Table& arguments) {
     const auto result = check_consumer_arguments(named("qc6"), "/", arguments);
     return result.ok() ? std::to_string(result->priority) : result.error().text;
@@ -278,7 +278,7 @@ TEST_CASE("a consumer can ask to be cancelled when its queue gets another owner"
   CHECK_FALSE(check_consumer_arguments(named("q"), "/", {})->cancel_on_failover);
 }
 
-TEST_CASE("8.6/245 the smaller limit of argument and policy counts") {
+TEST_CASE("the smaller limit of argument and policy counts") {
   CHECK(settings_of({{"x-max-length", number(5)}}, {{"max-length", number(3)}}).max_length == 3);
   CHECK(settings_of({{"x-max-length", number(3)}}, {{"max-length", number(5)}}).max_length == 3);
   const QueueSettings all = settings_of(
@@ -290,7 +290,7 @@ TEST_CASE("8.6/245 the smaller limit of argument and policy counts") {
   CHECK(all.expires_ms == 4);
 }
 
-TEST_CASE("8.6/245 the overflow argument precedes the policy") {
+TEST_CASE("the overflow argument precedes the policy") {
   CHECK(settings_of({}, {{"overflow", "reject-publish"}}).overflow == Overflow::reject_publish);
   CHECK(settings_of({{"x-overflow", "drop-head"}}, {{"overflow", "reject-publish"}}).overflow == Overflow::drop_head);
 }

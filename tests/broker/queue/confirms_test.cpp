@@ -118,7 +118,7 @@ TEST_CASE("confirms for sessions of a node that is down are dropped") {
   CHECK(flush(confirms) == "1/1:+1-1");
 }
 
-TEST_CASE("a repeated publish to a durable queue waits for a WAL write, which its first copy may still need") {
+TEST_CASE("a repeated publish to a durable queue waits for a WAL write, which the original may still need") {
   for (const bool is_durable : {false, true}) {
     broker::testing::QueueFixture fixture;
     fixture.wal.begin({});

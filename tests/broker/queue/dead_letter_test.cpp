@@ -76,7 +76,7 @@ std::string text_of(const Table& table, std::string_view name) {
 
 }  // namespace
 
-TEST_CASE("8.6/247 an x-death entry has these fields, of these types, in this order") {
+TEST_CASE("an x-death entry has these fields, of these types, in this order") {
   const MessageRef dead_letter = make_dead_letter(*plain_message(), "q", DeathReason::rejected, kKeepRoutingKey, 1234);
   const Table all = headers(*dead_letter);
   REQUIRE(death_count(all) == 1);
@@ -112,7 +112,7 @@ TEST_CASE("a dead letter has the target's exchange, and the body and other prope
   CHECK(decoded->priority == 7);
 }
 
-TEST_CASE("8.6/248 the expiration is removed and kept in the x-death entry") {
+TEST_CASE("the expiration is removed and kept in the x-death entry") {
   amqp::Properties properties;
   properties.expiration = "007";
   const MessageRef dead_letter =
@@ -124,7 +124,7 @@ TEST_CASE("8.6/248 the expiration is removed and kept in the x-death entry") {
   CHECK(text_of(death_entry(all, 0), "original-expiration") == "7");
 }
 
-TEST_CASE("8.6/249 a repeated death increments the count and moves the entry to the front, with its first values") {
+TEST_CASE("a repeated death increments the count and moves the entry to the front, with its first values") {
   const MessageRef one = make_dead_letter(*plain_message(), "q1", DeathReason::rejected, kKeepRoutingKey, 1);
   const MessageRef two = make_dead_letter(*one, "q2", DeathReason::expired, kKeepRoutingKey, 2);
   CHECK(history(*two) == "q2/expired*1 q1/rejected*1");
@@ -137,7 +137,7 @@ TEST_CASE("8.6/249 a repeated death increments the count and moves the entry to 
         "q1/expired*1 q1/rejected*2 q2/expired*1");
 }
 
-TEST_CASE("8.6/250 the x-first-death headers stay, the x-last-death headers change") {
+TEST_CASE("the x-first-death headers stay, the x-last-death headers change") {
   const MessageRef one = make_dead_letter(*plain_message(), "q1", DeathReason::rejected, kKeepRoutingKey, 1);
   const MessageRef two = make_dead_letter(*one, "q2", DeathReason::expired, kKeepRoutingKey, 2);
   const Table all = headers(*two);
@@ -149,7 +149,7 @@ TEST_CASE("8.6/250 the x-first-death headers stay, the x-last-death headers chan
   CHECK(text_of(all, "x-last-death-exchange") == "dlx");
 }
 
-TEST_CASE("8.6/251 without a key of the target, a dead letter has the keys of the message, with CC and BCC") {
+TEST_CASE("without a key of the target, a dead letter has the keys of the message, with CC and BCC") {
   const MessageRef message = with_headers(Table{{{"CC", texts({"c1", "c2"})}, {"BCC", texts({"b"})}}});
   CHECK(dead_letter_keys(*message, kKeepRoutingKey) == std::vector<std::string>{"key", "c1", "c2", "b"});
   CHECK(dead_letter_keys(*message, {"dlx", "own"}) == std::vector<std::string>{"own"});
@@ -210,7 +210,7 @@ TEST_CASE("the headers of a dead letter are sorted by name") {
   CHECK(all.size() == 9);
 }
 
-TEST_CASE("8.6/254 a cycle ends where a message died before, unless a client has rejected it since") {
+TEST_CASE("a cycle ends where a message died before, unless a client has rejected it since") {
   const MessageRef expired = make_dead_letter(*plain_message(), "q1", DeathReason::expired, kKeepRoutingKey, 1);
   CHECK(cycle_queues(*expired).contains("q1"));
   CHECK_FALSE(cycle_queues(*expired).contains("q2"));

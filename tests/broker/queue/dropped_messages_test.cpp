@@ -22,7 +22,7 @@ PriorityLevel level_with(const MessageRef& message, Position count) {
 
 }  // namespace
 
-TEST_CASE("a large level is freed in steps, a small one at once") {
+TEST_CASE("a large priority level is freed in steps, a small one at once") {
   const MessageRef few = message("few");
   const MessageRef many = message("many");
   DroppedMessages dropped;

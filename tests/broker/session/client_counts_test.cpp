@@ -32,7 +32,7 @@ TEST_CASE("publishes count as routed, returned or dropped") {
   CHECK(counts.all_sockets().now.recv_cnt > 0);
 }
 
-TEST_CASE("a publish to a queue whose node is given up does not count as unroutable") {
+TEST_CASE("a publish to a queue whose node is considered failed does not count as unroutable") {
   session::testing::Transcript transcript;
   run(transcript, {"open", "node other", "declared q on other durable", "node other down",
                    "client 1 basic.publish routing-key='q'", "client 1 content 'a'"});

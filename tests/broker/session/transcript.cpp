@@ -227,8 +227,9 @@ void Transcript::delete_queue(std::string_view rest) {
 }
 
 // "NODE" adds a running node. "NODE down": the controller has committed that it is down. "NODE lost": its process and
-// all messages in transit are lost. "NODE silent": it is down and may return. "NODE given up": it has been silent for
-// the wait limit. "NODE returns": the same process runs again. "NODE again": a new process runs.
+// all messages in transit are lost. "NODE silent": it is unresponsive and may return. "NODE given up": it is considered
+// failed, having been unresponsive for the wait limit. "NODE returns": the same process runs again. "NODE again": a new
+// process runs.
 bool Transcript::on_node(std::string_view rest) {
   const std::string name(take_word(rest));
   if (rest.empty()) return fixture_.add_node(name), true;

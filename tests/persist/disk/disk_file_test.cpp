@@ -23,7 +23,7 @@ TEST_CASE("a full device returns no_space") {
   CHECK(outcome.error().message == "cannot write /dev/full: No space left on device");
 }
 
-TEST_CASE("failed writes, syncs and reads return errors") {
+TEST_CASE("failed writes, fsyncs and reads return errors") {
   DiskFile file("closed", FileDescriptor());
   CHECK(file.write(0, "x").error().message == "cannot write closed: Bad file descriptor");
   CHECK(file.sync().error().message == "cannot fsync closed: Bad file descriptor");
@@ -85,7 +85,7 @@ TEST_CASE("a full disk, a used up quota and a limited file size return no_space,
   CHECK(errno_error("write", "x", EIO).message == "cannot write x: Input/output error");
 }
 
-TEST_CASE("zeros are written up to the given size, and synced in parts") {
+TEST_CASE("zeros are written up to the given size, and fsynced in parts") {
   constexpr std::size_t kSynced = 4 << 20;
   constexpr std::size_t kBytes = kSynced + 100;
   MemoryDirectory directory;

@@ -10,7 +10,7 @@ namespace warren::rabbitmq_data_test {
 
 using namespace warren::persist;
 
-TEST_CASE("data of RabbitMQ is found in a node's directory, and from the two directories above it") {
+TEST_CASE("data of RabbitMQ is found in a node's directory, and from its parent and grandparent") {
   const TemporaryDirectory top;
   const std::string node = top.path() + "/mnesia/rabbit@h";
   std::filesystem::create_directories(node + "/store");

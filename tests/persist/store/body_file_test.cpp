@@ -92,7 +92,7 @@ TEST_CASE("overlapping values are reported") {
   CHECK_FALSE(bodies.restore({first, {12'288, 5'000, 0}, {20'480, 5, 0}, {20'485, 5, 0}}));
 }
 
-TEST_CASE("a corrupt value is not returned, and can be set aside") {
+TEST_CASE("a corrupt value is not returned, and can be quarantined") {
   MemoryDirectory directory;
   TestBodyFile bodies = open(directory);
   const BodyLocation value = add(bodies, random_bytes(5'000, 1));

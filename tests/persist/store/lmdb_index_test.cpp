@@ -71,7 +71,7 @@ void commit_until_crash(StoreDirectory& directory, Rng& rng, StoreContent& conte
   const bool has_errors = rng.one_in(2);
   const bool loses_power = rng.one_in(2);
   std::uint64_t operations_left = rng.below(60);
-  std::optional<std::pair<StoreFiles, StoreFiles>> crashed;  // current and synced bytes
+  std::optional<std::pair<StoreFiles, StoreFiles>> crashed;  // the current and the fsynced bytes
   directory.fails = [&](auto, auto) {
     if (operations_left-- == 0) {
       const StoreFiles files = loses_power ? directory.files_after_power_failure() : directory.files();
@@ -135,7 +135,7 @@ TEST_CASE("a crash during the first commit of a new store is not reported as dam
   }
 }
 
-TEST_CASE("a commit syncs each file once, and a start of an intact store writes nothing") {
+TEST_CASE("a commit fsyncs each file once, and a start of an intact store writes nothing") {
   StoreDirectory directory;
   const StoreBatch batch = batch_of({{{StoreTable::meta, "a"}, "b"}, {{StoreTable::bodies, "a"}, "b"}});
   auto store = directory.open_store();

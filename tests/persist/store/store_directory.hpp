@@ -22,10 +22,10 @@ namespace warren::persist {
 
 using StoreFiles = std::map<std::string, std::string>;  // bytes by name
 
-// Syncs are only recorded. A failed one loses some of the unsynced sectors, as in Linux.
+// Fsyncs are only recorded. A failed one loses some of the unsynced sectors, as in Linux.
 class StoreDirectory final : public Directory {
  public:
-  // Called before each write, sync and rename, except the writes of LMDB itself. Returns whether it fails.
+  // Called before each write, fsync and rename, except the writes of LMDB itself. Returns whether it fails.
   std::function<bool(std::string_view operation, std::string_view name)> fails = [](auto, auto) { return false; };
   bool is_full = false;  // no file grows, except by the writes of LMDB itself
 

@@ -20,7 +20,7 @@ namespace {
 
 constexpr std::size_t kSectorBytes = 512;
 
-// A WAL and its expected contents, through appends, syncs, recycling, errors, kills and power failures.
+// A WAL and its expected contents, through appends, fsyncs, recycling, errors, kills and power failures.
 class RandomWalRun {
  public:
   RandomWalRun(std::uint64_t seed, bool delegates_files) : rng_(seed), delegates_files_(delegates_files) { open(); }
@@ -125,7 +125,7 @@ class RandomWalRun {
     REQUIRE(directory_.files.size() == writer_->live_files().size() + spare);
   }
 
-  // Each sector that was not synced keeps its old or its new bytes.
+  // Each sector that was not fsynced keeps its old or its new bytes.
   void lose_power() {
     for (auto& [name, content] : directory_.files) {
       content->synced.resize(content->bytes.size());

@@ -180,7 +180,7 @@ TEST_CASE("buffers of durable batches are reused") {
   CHECK(places.size() <= 2);
 }
 
-TEST_CASE("batches appended during a sync are not durable after it") {
+TEST_CASE("batches appended during an fsync are not durable after it") {
   MemoryDirectory directory;
   WalWriter writer = open_writer(directory, small_settings());
   const std::uint64_t first = append(writer, "one").location.lsn;

@@ -22,7 +22,7 @@ struct WriterRun {
   int retries = 0;
 };
 
-// Appends batches of several sizes without releasing any, syncs now and then, and retries after errors.
+// Appends batches of several sizes without releasing any, fsyncs now and then, and retries after errors.
 WriterRun run_writer(MemoryDirectory& directory, WalWriter& writer) {
   WriterRun life;
   for (int i = 0; i < 30; ++i) {
@@ -112,7 +112,7 @@ TEST_CASE("without disk space batches stay in memory, and are written when there
   CHECK(read_all(directory).payloads == std::vector<std::string>{"one", numbered_payload(2, 7000), "three"});
 }
 
-TEST_CASE("after a failed sync its bytes are written again instead of synced again") {
+TEST_CASE("after a failed fsync its bytes are written again instead of fsynced again") {
   MemoryDirectory directory;
   WalWriter writer = open_writer(directory, small_settings());
   append(writer, "one");
@@ -133,7 +133,7 @@ TEST_CASE("after a failed sync its bytes are written again instead of synced aga
   CHECK(read_all(directory).payloads == std::vector<std::string>{"one", "two"});
 }
 
-TEST_CASE("a sync that began before a retry does not make the rewritten batches durable") {
+TEST_CASE("an fsync that began before a retry does not make the rewritten batches durable") {
   MemoryDirectory directory;
   WalWriter writer = open_writer(directory, small_settings());
   append(writer, "one");
@@ -149,7 +149,7 @@ TEST_CASE("a sync that began before a retry does not make the rewritten batches 
   CHECK(read_all(directory).payloads == std::vector<std::string>{"one", "two"});
 }
 
-TEST_CASE("opening a writer syncs the batches that a killed process left unsynced") {
+TEST_CASE("opening a writer fsyncs the batches that a killed process left unsynced") {
   MemoryDirectory directory;
   {
     WalWriter writer = open_writer(directory, small_settings());
@@ -161,7 +161,7 @@ TEST_CASE("opening a writer syncs the batches that a killed process left unsynce
   CHECK(read_all(directory).payloads == std::vector<std::string>{"left"});
 }
 
-TEST_CASE("opening a writer fails if that sync fails") {
+TEST_CASE("opening a writer fails if that fsync fails") {
   MemoryDirectory directory;
   {
     WalWriter writer = open_writer(directory, small_settings());

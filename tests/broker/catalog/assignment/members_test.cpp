@@ -312,7 +312,7 @@ TEST_CASE_FIXTURE(MembersFixture, "a witness never becomes a member, nor does a 
   CHECK_FALSE(catalog.apply(member('d', true)).ok());
 }
 
-TEST_CASE("a node without a copy neither leaves nor joins again") {
+TEST_CASE("a node without a replica neither leaves nor joins again") {
   MembersFixture world(QueueType::quorum, 1);
   const Revision before = world.catalog.revision();
   world.apply(world.member('b', false));
@@ -357,7 +357,7 @@ TEST_CASE("a node with a new disk returns only to the queues of which it was a m
   CHECK(world.roles() == "a:");
 }
 
-TEST_CASE("a partition that moves to a node without a copy leaves its former owner") {
+TEST_CASE("a partition that moves to a node without a replica leaves its former owner") {
   MembersFixture world(QueueType::quorum, 1, table({{"x-partitions", std::int64_t{2}}}));
   const QueueId id = world.queue().ref.id;
   world.apply(MoveQueue{id, {node_id('c'), node_id('a'), true}});
@@ -460,7 +460,7 @@ TEST_CASE_FIXTURE(MembersFixture, "a node that has never started does not keep q
   CHECK_FALSE(are_members_suspended(catalog));
 }
 
-TEST_CASE("the last copy of a queue does not leave when the other members are removed") {
+TEST_CASE("the last replica of a queue does not leave when the other members are removed") {
   MembersFixture world(QueueType::quorum, 2);
   const NodeId other = world.queue().mirrors.front();
   world.apply(world.member('a', false));

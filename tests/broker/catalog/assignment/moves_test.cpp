@@ -24,7 +24,8 @@ struct MovesFixture : MirroredCatalogFixture {
 
 }  // namespace
 
-TEST_CASE_FIXTURE(MovesFixture, "a queue without mirrors moves through a copy, and then has one copy again") {
+TEST_CASE_FIXTURE(MovesFixture,
+                  "a queue without mirrors moves through a second replica, and then has one replica again") {
   apply(move('b', 'a', true));
   CHECK(assignment_text("q") == "a:b");
   CHECK_FALSE(catalog().preferred_owner(queue_id("q")));
@@ -46,7 +47,7 @@ TEST_CASE_FIXTURE(MovesFixture, "a mirror is dropped when the one that replaces 
   CHECK_FALSE(is_moving());
 }
 
-TEST_CASE_FIXTURE(MovesFixture, "a mirror that may have dropped its copy since an election began does not win it") {
+TEST_CASE_FIXTURE(MovesFixture, "a mirror that may have dropped its replica since an election began does not win it") {
   const auto concede_to_b = [&] {
     apply(TransferOwner{queue_id("q"), queue_record("q").ref.epoch, node_id('b'), true});
   };
@@ -59,7 +60,7 @@ TEST_CASE_FIXTURE(MovesFixture, "a mirror that may have dropped its copy since a
   CHECK(assignment_text("q") == "b:a 3");
 }
 
-TEST_CASE_FIXTURE(MovesFixture, "an unfinished copy never takes over, whatever the policy allows its mirrors") {
+TEST_CASE_FIXTURE(MovesFixture, "an unfinished replica never takes over, whatever the policy allows its mirrors") {
   mirror_to_count(1, table({{"ha-promote-on-failure", "always"}}));
   apply(move('b', 'a', true));
   mark_down('a');
@@ -158,7 +159,7 @@ TEST_CASE_FIXTURE(MovesFixture, "the planner ends only the rebalance that it has
   CHECK(catalog().rebalance().state == RebalanceDefinition::State::finished);
 }
 
-TEST_CASE("the copies of a new queue go to different zones") {
+TEST_CASE("the replicas of a new queue go to different zones") {
   MirroredCatalogFixture world("");
   for (const char node : std::string_view("abcd"))
     world.apply(NodeUp{.node = node_id(node), .incarnation = 1, .host = "h", .zone = node == 'd' ? "west" : "east"});

@@ -22,7 +22,7 @@ amqp::Value value_of(std::int64_t value) { return value; }
 
 }  // namespace
 
-TEST_CASE("8.6/246 the lower of two limits wins") {
+TEST_CASE("the lower of two limits wins") {
   CHECK(merged({{"max-length", value_of(3)}}, {{"max-length", value_of(2)}}) == "{max-length=2}");
   CHECK(merged({{"max-length", value_of(2)}}, {{"max-length", value_of(3)}}) == "{max-length=2}");
 }

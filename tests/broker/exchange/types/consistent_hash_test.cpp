@@ -40,7 +40,7 @@ std::map<std::string, int> spread_keys(CatalogFixture& world) {
 
 }  // namespace
 
-TEST_CASE("8.2/131 an invalid weight is refused") {
+TEST_CASE("an invalid weight is refused") {
   CHECK(key_error("abc") == "The binding key must be an integer: <<\"abc\">>");
   CHECK(key_error("") == "The binding key must be an integer: <<>>");
   CHECK(key_error("1 ") == "The binding key must be an integer: <<\"1 \">>");
@@ -52,7 +52,7 @@ TEST_CASE("8.2/131 an invalid weight is refused") {
   CHECK(key_error("99999999999999999999") == "The binding key must not exceed 1000000000");
 }
 
-TEST_CASE("8.2/132 arguments that exclude each other or name an unknown property are refused") {
+TEST_CASE("arguments that exclude each other or name an unknown property are refused") {
   CHECK(argument_error(table({{"hash-header", "h"}, {"hash-property", "message_id"}})) ==
         "hash-header and hash-property are mutually exclusive");
   CHECK(argument_error(table({{"hash-property", "foo"}})) == "Unsupported property: foo");
@@ -60,7 +60,7 @@ TEST_CASE("8.2/132 arguments that exclude each other or name an unknown property
         "invalid arg 'hash-header': \"expected longstr, got signedint\"");
 }
 
-TEST_CASE("8.2/133 weights 1 to 3 share messages 1 to 3, and a second binding changes nothing") {
+TEST_CASE("weights 1 to 3 share messages 1 to 3, and a second binding changes nothing") {
   CatalogFixture world;
   world.declare_exchange("c", kType);
   world.declare_queue("one");

@@ -17,7 +17,7 @@ TEST_CASE("a direct exchange compares whole keys, byte for byte") {
   CHECK(world.route("d", "").empty());
 }
 
-TEST_CASE("8.2/112 a duplicate binding delivers one message") {
+TEST_CASE("a duplicate binding delivers one message") {
   CatalogFixture world;
   world.declare_exchange("d", "direct");
   world.declare_queue("q");

@@ -64,7 +64,7 @@ std::string match_error(amqp::Value match) {
 
 }  // namespace
 
-TEST_CASE("8.2/129 each of the 24 header cases matches as written") {
+TEST_CASE("each of the 24 header cases matches as written") {
   CHECK(kTable.size() == 24);
   for (const Row& row : kTable) {
     CAPTURE(row.name);
@@ -159,7 +159,7 @@ TEST_CASE("floats compare with floats of either width") {
   CHECK_FALSE(matches(table({{"a", 0.5f}}), table({{"a", 0.25}})));
 }
 
-TEST_CASE("8.2/130 an invalid x-match is refused with RabbitMQ's text") {
+TEST_CASE("an invalid x-match is refused with RabbitMQ's text") {
   CHECK(match_error("some") ==
         "Invalid x-match field value <<\"some\">>; expected all, any, all-with-x, or any-with-x");
   CHECK(match_error(1) == "Invalid x-match field type signedint (value 1); expected longstr");

@@ -7,7 +7,7 @@
 
 namespace warren::broker {
 
-TEST_CASE("8.2/135 a key always goes to the same queue, and every queue gets messages") {
+TEST_CASE("a key always goes to the same queue, and every queue gets messages") {
   CatalogFixture world;
   world.declare_exchange("m", "x-modulus-hash");
   CHECK(world.route("m", "k").empty());

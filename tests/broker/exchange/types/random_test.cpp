@@ -7,7 +7,7 @@
 
 namespace warren::broker {
 
-TEST_CASE("8.2/134 both queues of a random exchange get some of 20 messages, and each message goes to one") {
+TEST_CASE("both queues of a random exchange get some of 20 messages, and each message goes to one") {
   CatalogFixture world;
   world.declare_exchange("r", "x-random");
   CHECK(world.route("r", "k").empty());

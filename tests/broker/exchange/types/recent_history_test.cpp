@@ -41,8 +41,7 @@ TEST_CASE("a recent-history exchange routes as a fanout") {
   CHECK(world.route("h", "b") == Names{"q2"});
 }
 
-TEST_CASE(
-    "8.2/136 the router reports all exchanges on the route that store the message, with or without a bound queue") {
+TEST_CASE("the router reports all exchanges on the route that store the message, with or without a bound queue") {
   CatalogFixture world;
   Router router(world.catalog());
   world.declare_exchange("f", "fanout");
@@ -61,7 +60,7 @@ TEST_CASE(
   }
 }
 
-TEST_CASE("8.2/136 a message with the no-store header set to true is not stored") {
+TEST_CASE("a message with the no-store header set to true is not stored") {
   CatalogFixture world;
   Router router(world.catalog());
   world.declare_exchange("h", "x-recent-history");
@@ -85,7 +84,7 @@ TEST_CASE("the length comes from the argument, of any integer type, and defaults
   CHECK(world.exchange_record("amq.fanout").type->history_size() == 0);
 }
 
-TEST_CASE("8.2/137 a length that is no positive integer is refused") {
+TEST_CASE("a length that is no positive integer is refused") {
   CatalogFixture world;
   struct Case {
     amqp::Value length;

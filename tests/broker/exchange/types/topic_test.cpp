@@ -66,7 +66,7 @@ std::string random_text(Rng& rng, const std::vector<std::string>& words, std::ui
 
 }  // namespace
 
-TEST_CASE("8.2/128 each row of the topic table matches as written, alone and together with all other rows") {
+TEST_CASE("each row of the topic table matches as written, alone and together with all other rows") {
   CatalogFixture all;
   all.declare_exchange("t", "topic");
   for (const TopicRow& row : kTopicTable) {
@@ -96,7 +96,7 @@ TEST_CASE("8.2/128 each row of the topic table matches as written, alone and tog
   }
 }
 
-TEST_CASE("8.2/115 two matching patterns of one queue deliver one message") {
+TEST_CASE("two matching patterns of one queue deliver one message") {
   CatalogFixture world;
   world.declare_exchange("t", "topic");
   world.declare_queue("q");

@@ -37,7 +37,7 @@ TEST_CASE("a cancel that does not know its handle removes the consumer however o
   CHECK(f.queue.stats().consumers == 1);
 }
 
-TEST_CASE("8.5/212 two consumers take turns") {
+TEST_CASE("two consumers take turns") {
   QueueFixture f;
   f.consume(1);
   f.consume(2);
@@ -45,7 +45,7 @@ TEST_CASE("8.5/212 two consumers take turns") {
   CHECK(f.take_deliveries_by_consumer() == "1:a 2:b 1:c 2:d");
 }
 
-TEST_CASE("8.5/213 two consumers with a prefetch of 2 get two messages each, and an ack makes room for one more") {
+TEST_CASE("two consumers with a prefetch of 2 get two messages each, and an ack makes room for one more") {
   QueueFixture f;
   f.consume(1, {.prefetch = 2});
   f.consume(2, {.prefetch = 2});
@@ -56,7 +56,7 @@ TEST_CASE("8.5/213 two consumers with a prefetch of 2 get two messages each, and
   CHECK(f.take_deliveries_by_consumer() == "1:e");
 }
 
-TEST_CASE("8.5/214 prefetch does not apply to a no-ack consumer, because its messages are never unacked") {
+TEST_CASE("prefetch does not apply to a no-ack consumer, because its messages are never unacked") {
   QueueFixture f;
   f.consume(1, {.prefetch = 1, .no_ack = true});
   f.publish_all({"a", "b", "c"});
@@ -64,7 +64,7 @@ TEST_CASE("8.5/214 prefetch does not apply to a no-ack consumer, because its mes
   CHECK(f.queue.stats().unacked == 0);
 }
 
-TEST_CASE("8.5/233 the higher priority receives first, and the next one when it is at its limit") {
+TEST_CASE("the higher priority receives first, and the next one when it is at its limit") {
   QueueFixture f;
   f.consume(1, {.priority = -1});
   f.consume(2, {.priority = 5, .prefetch = 2});
@@ -73,7 +73,7 @@ TEST_CASE("8.5/233 the higher priority receives first, and the next one when it 
   CHECK(f.take_deliveries_by_consumer() == "2:a 2:b 3:c 3:d");
 }
 
-TEST_CASE("8.5/205 an exclusive consumer is refused beside others, and others beside it") {
+TEST_CASE("an exclusive consumer is refused beside others, and others beside it") {
   QueueFixture f;
   const ConsumerHandle first = f.consume(1);
   CHECK_FALSE(f.consume(2, {.exclusive = true}));
@@ -86,14 +86,14 @@ TEST_CASE("8.5/205 an exclusive consumer is refused beside others, and others be
   CHECK(f.consume(4));
 }
 
-TEST_CASE("8.5/206 basic.get is allowed beside an exclusive consumer") {
+TEST_CASE("basic.get is allowed beside an exclusive consumer") {
   QueueFixture f;
   f.consume(1, {.exclusive = true, .paused = true});
   f.publish("a");
   CHECK(f.get().message);
 }
 
-TEST_CASE("8.5/210 the unacked messages of a cancelled consumer stay with its channel") {
+TEST_CASE("the unacked messages of a cancelled consumer stay with its channel") {
   QueueFixture f;
   const ConsumerHandle handle = f.consume(1);
   f.publish_all({"a", "b"});
@@ -106,7 +106,7 @@ TEST_CASE("8.5/210 the unacked messages of a cancelled consumer stay with its ch
   CHECK(f.get_all() == "b* c");
 }
 
-TEST_CASE("8.5/234 only the first consumer of a single-active queue receives; the next is promoted; get is allowed") {
+TEST_CASE("only the first consumer of a single-active queue receives; the next is promoted; get is allowed") {
   QueueFixture f({.single_active_consumer = true});
   const ConsumerHandle first = f.consume(1, {.prefetch = 1});
   f.consume(2);
@@ -120,13 +120,13 @@ TEST_CASE("8.5/234 only the first consumer of a single-active queue receives; th
   CHECK(f.take_deliveries_by_consumer() == "3:a");
 }
 
-TEST_CASE("8.5/235 an exclusive consumer is refused on a single-active queue") {
+TEST_CASE("an exclusive consumer is refused on a single-active queue") {
   QueueFixture f({.single_active_consumer = true});
   CHECK_FALSE(f.consume(1, {.exclusive = true}));
   CHECK(f.consume(1));
 }
 
-TEST_CASE("8.5/231 get returns the number of messages left, or that the queue is empty") {
+TEST_CASE("get returns the number of messages left, or that the queue is empty") {
   QueueFixture f;
   f.publish_all({"a", "b", "c"});
   const GetReply answer = f.get(false);
@@ -139,7 +139,7 @@ TEST_CASE("8.5/231 get returns the number of messages left, or that the queue is
   CHECK(f.queue.stats().unacked == 1);
 }
 
-TEST_CASE("8.5/225 a requeued message returns to its old position, marked as redelivered") {
+TEST_CASE("a requeued message returns to its old position, marked as redelivered") {
   QueueFixture f;
   f.publish_all({"a", "b", "c"});
   f.get(false);
@@ -147,7 +147,7 @@ TEST_CASE("8.5/225 a requeued message returns to its old position, marked as red
   CHECK(f.get_all() == "a* b c");
 }
 
-TEST_CASE("8.5/226 requeued messages are in order again, whatever the order of the requeues") {
+TEST_CASE("requeued messages are in order again, whatever the order of the requeues") {
   QueueFixture f;
   f.publish_all({"a", "b", "c", "d"});
   for (int i = 0; i < 3; ++i) f.get(false);
@@ -157,7 +157,7 @@ TEST_CASE("8.5/226 requeued messages are in order again, whatever the order of t
   CHECK(f.get_all() == "a* b* c* d");
 }
 
-TEST_CASE("8.5/230 requeues of one batch are delivered by position at its end") {
+TEST_CASE("requeues of one batch are delivered by position at its end") {
   QueueFixture f;
   f.consume(1, {.prefetch = 3});
   f.publish_all({"a", "b", "c", "d"});
@@ -183,7 +183,7 @@ TEST_CASE("an undelivered message returns without a mark, unless it was marked b
   CHECK(f.get_all() == "a* b");
 }
 
-TEST_CASE("8.5/224 rejecting a range affects only the messages of that channel") {
+TEST_CASE("rejecting a range affects only the messages of that channel") {
   QueueFixture f({.dead_letter = DeadLetterTarget{"dlx", {}}});
   f.publish_all({"a", "b", "c"});
   f.get(false);
@@ -209,7 +209,7 @@ TEST_CASE("a consumer stops when its window is used up, and continues after a wi
   CHECK(f.take_deliveries() == "c");
 }
 
-TEST_CASE("8.5/218 a paused consumer receives nothing until it resumes") {
+TEST_CASE("a paused consumer receives nothing until it resumes") {
   QueueFixture f;
   const ConsumerHandle handle = f.consume(1, {.paused = true});
   f.publish_all({"a", "b"});
@@ -221,7 +221,7 @@ TEST_CASE("8.5/218 a paused consumer receives nothing until it resumes") {
   CHECK(f.take_deliveries() == "");
 }
 
-TEST_CASE("8.5/211 a deleted queue cancels its consumers and sends the pending confirms") {
+TEST_CASE("a deleted queue cancels its consumers and sends the pending confirms") {
   QueueFixture f;
   f.consume(1);
   f.consume(2);

@@ -27,7 +27,7 @@ InspectReply inspect(QueueFixture& f, bool declared) {
 
 }  // namespace
 
-TEST_CASE("8.3/140 a declaration returns the numbers of ready messages and consumers, not of unacked messages") {
+TEST_CASE("a declaration returns the numbers of ready messages and consumers, not of unacked messages") {
   QueueFixture f;
   f.publish_all({"a", "b", "c"});
   f.get(false);
@@ -38,7 +38,7 @@ TEST_CASE("8.3/140 a declaration returns the numbers of ready messages and consu
   CHECK(counted.status == RequestStatus::processed);
 }
 
-TEST_CASE("8.3/167 purge removes only ready messages; 8.6/255 it dead-letters none") {
+TEST_CASE("purge removes only ready messages; it dead-letters none") {
   QueueFixture f({.dead_letter = DeadLetterTarget{"dlx", {}}});
   f.publish_all({"a", "b", "c"});
   f.get(false);
@@ -49,7 +49,7 @@ TEST_CASE("8.3/167 purge removes only ready messages; 8.6/255 it dead-letters no
   CHECK(f.get_all() == "a*");
 }
 
-TEST_CASE("8.3/163 a deletion reports in use before not empty") {
+TEST_CASE("a deletion reports in use before not empty") {
   QueueFixture f;
   f.publish("a");
   const ConsumerHandle handle = f.consume(1, {.paused = true});
@@ -68,7 +68,7 @@ TEST_CASE("a deletion with both conditions keeps the unacked messages of a cance
   SUBCASE("if-empty alone does not") { CHECK(try_delete(f, false, true).status == Status::deleted); }
 }
 
-TEST_CASE("8.3/164 a deletion returns the number of ready messages, and 8.6/255 dead-letters none") {
+TEST_CASE("a deletion returns the number of ready messages, and dead-letters none") {
   QueueFixture f({.dead_letter = DeadLetterTarget{"dlx", {}}});
   f.publish_all({"a", "b", "c"});
   f.get(false);
@@ -101,7 +101,7 @@ TEST_CASE("an auto-delete queue whose deletion was refused stays if it is declar
   CHECK(f.deletions.size() == 1);
 }
 
-TEST_CASE("8.3/173 an auto-delete queue is deleted with its last consumer, but not after a get") {
+TEST_CASE("an auto-delete queue is deleted with its last consumer, but not after a get") {
   QueueFixture f({.auto_delete = true});
   f.publish("a");
   f.get();
@@ -118,8 +118,7 @@ TEST_CASE("8.3/173 an auto-delete queue is deleted with its last consumer, but n
   CHECK(f.take_events<CancelOk>().size() == 1);
 }
 
-TEST_CASE(
-    "8.3/174 an unused queue expires; get and declare postpone that, a consumer prevents it, publishes do neither") {
+TEST_CASE("an unused queue expires; get and declare postpone that, a consumer prevents it, publishes do neither") {
   QueueFixture f({.expires_ms = 100});
   f.now.instant_ms = 0;
   f.advance(90);

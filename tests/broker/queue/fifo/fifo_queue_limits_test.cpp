@@ -14,7 +14,7 @@ const std::optional<DeadLetterTarget> kTarget = DeadLetterTarget{"dlx", {}};
 
 }  // namespace
 
-TEST_CASE("8.6/239 an expired message behind one that lives longer still counts, but is never delivered") {
+TEST_CASE("an expired message behind one that lives longer still counts, but is never delivered") {
   QueueFixture f({.dead_letter = kTarget});
   f.publish(expiring_message("long", 1000));
   f.publish(expiring_message("short", 10));
@@ -25,7 +25,7 @@ TEST_CASE("8.6/239 an expired message behind one that lives longer still counts,
   CHECK(f.take_dead_letters() == "short:expired");
 }
 
-TEST_CASE("8.6/240 the head expires at its deadline") {
+TEST_CASE("the head expires at its deadline") {
   QueueFixture f({.message_ttl_ms = 50});
   f.publish_all({"a"});
   f.advance(20);
@@ -41,7 +41,7 @@ TEST_CASE("8.6/240 the head expires at its deadline") {
   CHECK(f.take_dead_letters() == "");
 }
 
-TEST_CASE("8.6/241 the smaller of the queue's and the message's time to live wins") {
+TEST_CASE("the smaller of the queue's and the message's time to live wins") {
   QueueFixture f({.message_ttl_ms = 50});
   f.publish(expiring_message("a", 20));
   CHECK(f.queue.next_deadline() == f.now.instant_ms + 20);
@@ -51,7 +51,7 @@ TEST_CASE("8.6/241 the smaller of the queue's and the message's time to live win
   CHECK(f.queue.next_deadline() == f.now.instant_ms + 50);
 }
 
-TEST_CASE("8.6/242 with a time to live of 0 a message goes to a waiting consumer or expires") {
+TEST_CASE("with a time to live of 0 a message goes to a waiting consumer or expires") {
   QueueFixture f({.message_ttl_ms = 0, .dead_letter = kTarget});
   f.publish("a");
   CHECK(f.queue.stats().ready == 0);
@@ -62,7 +62,7 @@ TEST_CASE("8.6/242 with a time to live of 0 a message goes to a waiting consumer
   CHECK(f.take_dead_letters() == "");
 }
 
-TEST_CASE("8.6/243 a message whose deadline passed while it was unacked expires when it is requeued") {
+TEST_CASE("a message whose deadline passed while it was unacked expires when it is requeued") {
   QueueFixture f({.message_ttl_ms = 50, .dead_letter = kTarget});
   f.consume(1, {.prefetch = 1});
   f.publish("a");
@@ -74,14 +74,14 @@ TEST_CASE("8.6/243 a message whose deadline passed while it was unacked expires 
   CHECK(f.take_dead_letters() == "a:expired");
 }
 
-TEST_CASE("8.6/244 drop-head keeps the newest, by number") {
+TEST_CASE("drop-head keeps the newest, by number") {
   QueueFixture f({.max_length = 2, .dead_letter = kTarget});
   f.publish_all({"a", "b", "c", "d"});
   CHECK(f.take_dead_letters() == "a:maxlen b:maxlen");
   CHECK(f.get_all() == "c d");
 }
 
-TEST_CASE("8.6/244 drop-head keeps the newest, by bytes; a message above the limit is dropped itself") {
+TEST_CASE("drop-head keeps the newest, by bytes; a message above the limit is dropped itself") {
   QueueFixture f({.max_length_bytes = 10, .dead_letter = kTarget});
   f.publish(message("a", 5));
   f.publish(message("b", 5));
@@ -128,7 +128,7 @@ TEST_CASE("reject-publish rejects a message beyond the limit, even if a consumer
   CHECK(none.take_events<PublishRejected>().size() == 1);
 }
 
-TEST_CASE("8.6/253 reject-publish-dlx rejects and dead-letters") {
+TEST_CASE("reject-publish-dlx rejects and dead-letters") {
   QueueFixture f({.max_length = 1, .dead_letter = kTarget, .overflow = Overflow::reject_publish_dlx});
   f.publish(message("a"), 1);
   f.publish(message("b"), 2);
@@ -145,7 +145,7 @@ TEST_CASE("reject-publish does not drop what is requeued above the limit") {
   CHECK(f.get_all() == "a* b");
 }
 
-TEST_CASE("8.6/256 higher priorities are delivered first, each in order; the maximum caps them, and the default is 0") {
+TEST_CASE("higher priorities are delivered first, each in order; the maximum caps them, and the default is 0") {
   QueueFixture f({.max_priority = 5});
   f.publish(priority_message("a", 1));
   f.publish("none");
@@ -156,7 +156,7 @@ TEST_CASE("8.6/256 higher priorities are delivered first, each in order; the max
   CHECK(f.get_all() == "c a d none");
 }
 
-TEST_CASE("8.3/156 a maximum priority of 0 behaves as 1") {
+TEST_CASE("a maximum priority of 0 behaves as 1") {
   QueueFixture f({.max_priority = 0});
   f.publish("a");
   f.publish(priority_message("b", 7));
@@ -192,7 +192,7 @@ TEST_CASE("every priority has a head that can expire") {
   CHECK(f.queue.stats().ready == 1);
 }
 
-TEST_CASE("8.6/247 a rejected message is dead-lettered only if the queue has a target") {
+TEST_CASE("a rejected message is dead-lettered only if the queue has a target") {
   QueueFixture with({.dead_letter = kTarget});
   with.publish("a");
   with.get(false);

@@ -55,7 +55,7 @@ TEST_CASE("a hundred thousand messages that are requeued in any order are sorted
   CHECK(expected == 100'000);
 }
 
-TEST_CASE("higher levels come first") {
+TEST_CASE("higher priorities come first") {
   ReadyMessages order(255);
   order.push(queued_message(1, 0));
   order.push(queued_message(2, 255));
@@ -76,7 +76,7 @@ TEST_CASE("priorities above the maximum count as the maximum, and without a maxi
   CHECK(take_all(plain) == Positions{1, 2});
 }
 
-TEST_CASE("only the heads of the levels expire") {
+TEST_CASE("only the first message of each priority expires") {
   ReadyMessages order(3);
   order.push(queued_message(1, 0, 50));
   order.push(queued_message(2, 3, kNever));

@@ -114,7 +114,7 @@ class QueueModel {
   // Returns whether the consumer must ack the message.
   bool deliver(Position position, ModelMessage message);
   void deliver_ready(std::uint32_t most = ~0u);
-  // A stored dead message counts as delivered, and one mark per level records that. So an earlier message that has
+  // A stored dead message counts as delivered, and one mark per priority records that. So an earlier message that has
   // returned undelivered is flagged if it is read from the disk.
   bool is_flag_right(bool redelivered, Position position, const ModelMessage& message) {
     return redelivered == message.redelivered || (redelivered && position < last_dead_[priority_of(message)]);

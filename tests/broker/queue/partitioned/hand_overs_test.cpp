@@ -22,7 +22,7 @@ TEST_CASE("a source accepts publishes of moved slots until every shard has flush
   CHECK_FALSE(f.is_accepted("bar"));
 }
 
-TEST_CASE("a source does not wait for ever for a silent shard") {
+TEST_CASE("a source does not wait for ever for an unresponsive shard") {
   SourceFixture f;
   f.move_all_slots();
   f.wait(timeouts::kDefaultWaitLimit_ms - 1);

@@ -71,7 +71,7 @@ TEST_CASE("a message without an enqueue record gets no removal record") {
   CHECK(storage.chunks().empty());
 }
 
-TEST_CASE("delivered positions only rise, one per level") {
+TEST_CASE("delivered positions only rise, one per priority") {
   QueueStorage storage;
   storage.on_delivered(2, 7);
   storage.on_delivered(2, 9);
@@ -83,7 +83,7 @@ TEST_CASE("delivered positions only rise, one per level") {
   CHECK(storage.meta({}, 1).delivered == std::vector<Position>{4, 0, 9});
 }
 
-TEST_CASE("a cold range is removed message by message, without other levels in between") {
+TEST_CASE("a cold range is removed message by message, without other priorities in between") {
   QueueStorage storage;
   storage.chunks().put(chunk(1, {1, 2, 4, 7}));
   storage.chunks().put(chunk(0, {3, 5}));

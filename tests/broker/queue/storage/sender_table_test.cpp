@@ -76,7 +76,7 @@ TEST_CASE("a repeat from before the start of the table may be a duplicate, and a
   CHECK(table.admit(publish(2), kSecond) == is_new);
 }
 
-TEST_CASE("a publish that the queue accepted in a contested epoch is enqueued again before it is confirmed") {
+TEST_CASE("a publish that the queue accepted up to the last split epoch is enqueued again before it is confirmed") {
   SenderTable table = table_with(1);
   table.doubt_through(kFirst);
   Enqueue awaited = publish(1, kFirst);

@@ -37,7 +37,7 @@ TEST_CASE("committed messages that a damaged disk has lost keep their offsets") 
 TEST_CASE("a hole that the last owner has numbered stays, because it may have committed the offsets behind it") {
   OffsetMap map = committed_up_to(3);
   map.take_over(PositionSet::from_ranges({{1, 5}}), kSecondEpoch);
-  // The owner could not read its messages 4 and 5, so no other copy has them.
+  // The owner could not read its messages 4 and 5, so no other replica holds them.
   map.take_over(PositionSet::from_ranges({{1, 3}, {kSecondEpoch, kSecondEpoch}}), first_position(Epoch(3)));
   CHECK(map.offset_of(kSecondEpoch) == 5);
 }
