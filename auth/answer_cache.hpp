@@ -1,4 +1,4 @@
-// The recent answers of remote backends on one node: the backend `cache` of auth_backends.
+// Caches the recent answers of remote auth backends on one node. Implements the `cache` backend of auth_backends.
 #pragma once
 
 #include <cstddef>
@@ -11,20 +11,20 @@
 
 namespace warren::auth {
 
-// The keys auth_cache.* of rabbitmq.conf.
+// The auth_cache.* settings of rabbitmq.conf.
 struct CacheRules {
   Instant lifetime_ms = 15'000;
   bool keeps_refusals = false;
 };
 
-// Never keeps a failure. Beyond its limit it drops the oldest answers. Requires: `now` never decreases.
+// Backend failures are never cached. Above kBytesMax, the oldest answers are evicted. Requires: `now` never decreases.
 class AnswerCache {
  public:
   static constexpr std::size_t kBytesMax = 8 << 20;
 
   explicit AnswerCache(CacheRules rules) : rules_(rules) {}
 
-  // Null: the backend must be asked.
+  // Returns the cached reply, or null if the backend must be asked.
   access::BackendReplyPtr find(const RequestKey& key, Instant now);
   void add(const RequestKey& key, access::BackendReplyPtr reply, Instant now);
 
@@ -39,8 +39,8 @@ class AnswerCache {
 
   CacheRules rules_;
   std::map<RequestKey, access::BackendReplyPtr> replies_;
-  std::deque<Age> ages_;   // one for each reply, the oldest first
-  std::size_t bytes_ = 0;  // the sum of theirs
+  std::deque<Age> ages_;   // one per reply, oldest first
+  std::size_t bytes_ = 0;  // the total size of the entries in `ages_`
 };
 
 }  // namespace warren::auth

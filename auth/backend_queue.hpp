@@ -1,4 +1,4 @@
-// The requests that wait for one backend, and those that it is working on.
+// Queues the requests for one auth backend, and tracks those that the backend is working on.
 #pragma once
 
 #include <cstddef>
@@ -19,17 +19,18 @@ namespace warren::auth {
 // The sender of a request.
 struct Asker {
   std::function<void(access::BackendReplyPtr)> on_reply;  // must not call the queue
-  std::function<bool()> has_left = nullptr;               // then it needs no reply; null: it stays
+  std::function<bool()> has_left = nullptr;  // returns true if the sender no longer needs a reply; may be null
 };
 
-// Equal requests are asked once. Logins take turns by their address, and other requests by their user. Each of these
-// sources gets at most half of the running jobs, so one whose requests hang delays no other. Requires: `now` never
-// decreases, and each job that was started is finished within the timeout.
+// Identical requests are merged into one job. Jobs are scheduled round-robin by source: the client address for logins,
+// and the user for other requests. One source gets at most half of the running jobs, so a source whose requests hang
+// does not delay the others. Requires: `now` never decreases, and each started job is finished within the timeout.
 class BackendQueue {
  public:
   static constexpr std::size_t kWaitingBytesMax = 16 << 20;
   static constexpr std::size_t kAskersPerJobMax = 1024;
-  // Then a login gets the reply `overdue`. It leaves time for another backend within the handshake of a client.
+  // A login that has waited this long gets the reply `overdue`, which leaves time to try another backend before the
+  // client's handshake times out.
   static constexpr Instant kOverdueAfter_ms = 2000;
 
   struct Limits {
@@ -40,26 +41,27 @@ class BackendQueue {
     const RequestKey key;
     const access::BackendRequest request;
     const Instant asked_at;
-    std::vector<Asker> askers = {};  // empty when it has ended
+    std::vector<Asker> askers = {};  // empty once the job has ended
     bool is_overdue = false;
   };
   using JobPtr = std::shared_ptr<Job>;
 
   explicit BackendQueue(Limits limits) : limits_(limits) {}
 
-  // `is_backend_down`: a login is overdue at once. The backend is asked all the same, so that its return is noticed.
+  // Queues a request. If `is_backend_down`, a login is reported as overdue immediately; the backend is still asked, so
+  // that its recovery is noticed.
   void add(const RequestKey& key, access::BackendRequest request, Asker asker, bool is_backend_down, Instant now);
-  // Returns a job for the backend; null: there is none, or too many are running.
+  // Returns the next job for the backend, or null if none is waiting or too many are running.
   JobPtr start_next(Instant now);
-  // Requires: start_next() has returned the job.
+  // Passes the backend's reply to the job's askers. Requires: start_next() has returned the job.
   void finish(Job& job, const access::BackendReplyPtr& reply);
-  // Call it at deadline().
+  // Reports the logins that have become overdue. Call it at deadline().
   void tick(Instant now);
 
   Instant deadline() const { return patient_.empty() ? kNever : patient_.front().overdue_at; }
-  // Running jobs too.
+  // The number of waiting and running jobs.
   std::size_t size() const { return waiting_.size() + running_; }
-  // Jobs that were never started, because too many were waiting, or for too long.
+  // The number of jobs that were never started, because the queue was full or they timed out while waiting.
   std::uint64_t dropped() const { return dropped_; }
 
  private:
@@ -73,10 +75,10 @@ class BackendQueue {
 
   const Limits limits_;
   FairQueue<JobPtr> waiting_{kWaitingBytesMax};
-  std::map<RequestKey, Job*> joinable_;  // the newest job of each key, until it ends
+  std::map<RequestKey, Job*> joinable_;  // the newest unfinished job for each key
   std::deque<Patience> patient_;         // logins that are not overdue yet, the oldest first
   std::size_t running_ = 0;
-  std::map<std::string, std::size_t> running_by_source_;  // their sum is `running_`; none is zero
+  std::map<std::string, std::size_t> running_by_source_;  // the counts add up to `running_`; no count is zero
   std::uint64_t dropped_ = 0;
 };
 

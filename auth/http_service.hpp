@@ -1,4 +1,4 @@
-// The protocol of the backend `http`, which is that of RabbitMQ's plugin (docs/guides/logins.md).
+// The protocol of the `http` auth backend, compatible with RabbitMQ's plugin (docs/guides/logins.md).
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace warren::auth {
 
-// The keys auth_http.*_path of rabbitmq.conf, with RabbitMQ's defaults.
+// The auth_http.*_path settings of rabbitmq.conf, with RabbitMQ's defaults.
 struct ServiceUrls {
   std::string user = "http://localhost:8000/auth/user";
   std::string vhost = "http://localhost:8000/auth/vhost";
@@ -19,10 +19,11 @@ struct ServiceUrls {
   const std::string& of(const access::BackendRequest& request) const;
 };
 
-// Returns the fields of the request as a form, which is also a valid query.
+// Returns the request's fields URL-encoded, for use as a form body or a query string.
 Secret form_of(const access::BackendRequest& request);
 
-// Grants only for the status 200 or 201 with the first word "allow". Anything but that and "deny" is a failure.
+// Parses the service's response. Access is granted only for status 200 or 201 with a body whose first word is "allow".
+// Any response other than that or "deny" counts as a backend failure.
 access::BackendReply read_service_answer(const access::BackendRequest& request, unsigned status, std::string_view body);
 
 }  // namespace warren::auth

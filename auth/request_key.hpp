@@ -1,4 +1,4 @@
-// Identifies the requests that a backend would answer alike.
+// Identifies an auth request. Requests with equal keys get the same answer from a backend.
 #pragma once
 
 #include <array>
@@ -10,8 +10,8 @@ namespace warren::auth {
 
 using RequestKey = std::array<unsigned char, 32>;
 
-// Returns the HMAC-SHA256 of everything that a backend learns from the request, the password too. `key` is random and
-// stays in the process, so that the result allows no search for the password.
+// Returns the HMAC-SHA256 of all fields that are sent to a backend, including the password. `key` is random and never
+// leaves the process, so the result cannot be used to guess the password offline.
 RequestKey key_of(const access::BackendRequest& request, const Secret& key);
 
 }  // namespace warren::auth

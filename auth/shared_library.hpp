@@ -1,4 +1,5 @@
-// Libraries that a node loads only if it has a backend for them. Their start alone would cost every other node memory.
+// Loads shared libraries on demand, only if a configured backend needs them. Merely initializing them would cost memory
+// on every other node.
 #pragma once
 
 #include <dlfcn.h>
@@ -7,8 +8,8 @@
 
 namespace warren::auth {
 
-// The base of a struct that has a member WARREN_LIBRARY_FUNCTION() for each function in use. The library stays loaded
-// until the process ends.
+// Base class for a struct that declares one WARREN_LIBRARY_FUNCTION() member for each library function in use. The
+// library stays loaded until the process exits.
 class SharedLibrary {
  public:
   // Loads the first of these files that exists, with the libraries that it needs.
@@ -17,7 +18,7 @@ class SharedLibrary {
       if (handle_ == nullptr) handle_ = ::dlopen(file, RTLD_NOW);
   }
 
-  // False: the library or one of the functions is missing, and none may be called.
+  // Whether the library and all of its functions were found. If not, no function may be called.
   bool is_complete() const { return is_complete_; }
 
  protected:
@@ -32,7 +33,7 @@ class SharedLibrary {
   bool is_complete_ = true;
 };
 
-// Declares a pointer with the name and the type that the function has in the library's header.
+// Declares a function pointer with the same name and type as the function in the library's header.
 #define WARREN_LIBRARY_FUNCTION(name) decltype(&::name) const name = reinterpret_cast<decltype(&::name)>(find(#name))
 
 }  // namespace warren::auth

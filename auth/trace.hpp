@@ -1,4 +1,4 @@
-// The steps of a backend, for explain_login.
+// Records the steps that an auth backend takes, for explain_login.
 #pragma once
 
 #include <fmt/format.h>
@@ -10,7 +10,7 @@
 
 namespace warren::auth {
 
-// Formats nothing unless it is on. No line may have a password or a token.
+// A list of trace lines. Formats nothing unless it is enabled. A line must never contain a password or a token.
 class Trace {
  public:
   static constexpr std::size_t kLinesMax = 500;

@@ -1,4 +1,4 @@
-// Answers a request with the binds and searches that the rules ask for.
+// Answers an auth request by running the LDAP binds and searches that the configured rules require.
 #pragma once
 
 #include <string>
@@ -11,14 +11,15 @@
 
 namespace warren::auth {
 
-// One connection to a directory. An error is the reply to the request: a refusal of the server, or a failure.
+// One connection to an LDAP server. An error is returned as the reply to the auth request: either a refusal by the
+// server or a backend failure.
 class Directory {
  public:
   struct Search {
-    std::string base;  // has no zero byte, like the other texts here
+    std::string base;  // no string in this struct contains a zero byte
     SearchScope scope = SearchScope::base;
     std::string filter = "(objectClass=*)";
-    std::string attribute = {};  // whose values are wanted; empty: none
+    std::string attribute = {};  // the attribute whose values are returned; empty: no values
   };
   struct Entry {
     std::string dn;
@@ -29,15 +30,15 @@ class Directory {
 
   virtual ~Directory() = default;
 
-  // A simple bind (RFC 4511, 4.2); anonymous if both are empty. `may_skip`: a connection that has this identity keeps
-  // it.
+  // Performs a simple bind (RFC 4511, 4.2), which is anonymous if name and password are empty. `may_skip`: the bind may
+  // be skipped if the connection is already bound as this identity.
   virtual Answer<Done> bind(const std::string& name, const Secret& password, bool may_skip) = 0;
-  // A base that does not exist has no entries. Follows no referrals.
+  // Returns the matching entries, or an empty list if the base does not exist. Does not follow referrals.
   virtual Answer<std::vector<Entry>> search(const Search& search) = 0;
 };
 
-// Uses the directory only when a query needs it. An error ends the whole request, so it never grants, also not under a
-// negation.
+// Evaluates the request, contacting the LDAP server only when a query needs it. An error aborts the whole request, so
+// it never grants access, even inside a negated query.
 access::BackendReply ask_directory(const access::BackendRequest& request, const LdapRules& rules, Directory& directory,
                                    Trace& trace);
 

@@ -1,5 +1,6 @@
-// How users and their permissions are found in a directory: the keys auth_ldap.* apart from the connection
-// (docs/guides/logins.md). A pattern is a text with variables such as ${username}.
+// The auth_ldap.* settings that say how to find users and their permissions in an LDAP directory
+// (docs/guides/logins.md). Connection settings are not included. A pattern is a string with variables such as
+// ${username}.
 #pragma once
 
 #include <cstdint>
@@ -13,15 +14,15 @@
 
 namespace warren::auth {
 
-// RFC 4511, 4.5.1.2.
+// The scope of an LDAP search (RFC 4511, 4.5.1.2).
 enum class SearchScope : std::uint8_t { base, one_level, subtree };
 
-// A condition, in RabbitMQ's language.
+// A condition in RabbitMQ's LDAP query language.
 struct LdapQuery {
-  // Stands for the text of the pattern, or for all values of an attribute of the entry with that DN.
+  // Either the expanded pattern itself, or all values of `attribute` in the entry whose DN is that pattern.
   struct Operand {
     std::string pattern;
-    std::string attribute = {};  // empty: the text
+    std::string attribute = {};  // empty: the operand is the expanded pattern
   };
 
   struct Constant {
@@ -38,14 +39,15 @@ struct LdapQuery {
   struct InGroup {
     std::string dn_pattern;
     std::string attribute = "member";
-    std::optional<SearchScope> nesting = {};  // in which the groups of a member are searched; none: direct members only
+    std::optional<SearchScope> nesting = {};  // the search scope for nested groups; nullopt: direct members only
   };
-  // The first case whose variable has its value decides.
+  // Evaluates the query of the first case whose variable equals the given value.
   struct Choice {
     std::vector<std::pair<std::string, std::string>> cases;  // variable and value
     std::vector<LdapQuery> queries;                          // one for each case
   };
-  // True if some value of the left operand equals one of the right, or matches it as a regular expression.
+  // True if any value of the left operand equals a value of the right operand or, if `is_match`, matches it as a
+  // regular expression.
   struct Comparison {
     bool is_match;
     Operand left;
@@ -57,23 +59,23 @@ struct LdapQuery {
   bool is_always_true() const { return std::holds_alternative<Constant>(form) && std::get<Constant>(form).value; }
 };
 
-// The identity with which the node searches.
+// The LDAP identity that the node binds as for searches.
 struct SearchAccount {
   enum class Kind : std::uint8_t { as_user, anonymous, service };
 
   Kind kind = Kind::as_user;
-  std::string dn = {};  // of a service, with its password
+  std::string dn = {};  // with `password`, the credentials for Kind::service
   Secret password = {};
 };
 
 struct LdapRules {
   std::string user_dn_pattern = "${username}";
-  std::string user_bind_pattern = {};    // empty: the same
-  std::string dn_lookup_attribute = {};  // empty: the pattern gives the DN
+  std::string user_bind_pattern = {};    // empty: use user_dn_pattern
+  std::string dn_lookup_attribute = {};  // empty: no lookup; user_dn_pattern gives the DN
   std::string dn_lookup_base = {};
-  SearchAccount dn_lookup_account = {};  // as_user: the DN is looked up after the bind, and otherwise before it
+  SearchAccount dn_lookup_account = {};  // the DN lookup follows the user's bind if as_user, else precedes it
   SearchAccount query_account = {};
-  std::string group_lookup_base = {};  // empty: dn_lookup_base
+  std::string group_lookup_base = {};  // empty: use dn_lookup_base
 
   LdapQuery vhost_query = {LdapQuery::Constant{true}};
   LdapQuery resource_query = {LdapQuery::Constant{true}};

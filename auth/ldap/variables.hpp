@@ -1,4 +1,4 @@
-// Fills the variables of patterns. Clients choose their values, so each is escaped for its place.
+// Substitutes variables in LDAP patterns. Clients control the values, so each value is escaped for its context.
 #pragma once
 
 #include <cstdint>
@@ -13,24 +13,25 @@ using LdapVariables = std::map<std::string, std::string, std::less<>>;
 
 enum class PatternUse : std::uint8_t {
   text,
-  name,  // of an entry or an account. It is a DN if the pattern has a '='; "${username}@example.org" is none
+  name,  // an entry or account name; a DN if the pattern contains '=', so "${username}@example.org" is not one
   regex,
 };
 
-// Whether some request has a variable of this name.
+// Whether `name` is a variable that at least one kind of request defines.
 bool is_variable(std::string_view name);
-// Returns the first NAME of a ${NAME} in the text that is no variable.
+// Returns the NAME of the first ${NAME} in `text` that is not a known variable.
 std::optional<std::string_view> find_unknown_variable(std::string_view text);
 
-// Replaces each ${NAME}. An unknown variable stays as it is. ${user_dn} is not escaped within a DN, because it is one.
+// Replaces each ${NAME} with its escaped value, and leaves unknown variables unchanged. ${user_dn} is not escaped
+// within a DN, because it is already a DN.
 std::string fill_pattern(std::string_view pattern, const LdapVariables& variables, PatternUse use);
 
-// Returns a search filter for entries with this value (RFC 4515, 3). Requires: is_attribute_name().
+// Returns a search filter for entries whose `attribute` equals `value` (RFC 4515, 3). Requires: is_attribute_name().
 std::string equality_filter(std::string_view attribute, std::string_view value);
-// RFC 4512, 2.5, and the extensible matches of Active Directory.
+// Whether `text` is a valid attribute description (RFC 4512, 2.5) or an Active Directory extensible match.
 bool is_attribute_name(std::string_view text);
 
-// Compares as directories do with the usual attributes: without case, and without spaces around separators.
+// Compares two DNs as LDAP servers do for the usual attributes: ignoring case, and spaces around separators.
 bool is_same_dn(std::string_view a, std::string_view b);
 
 }  // namespace warren::auth

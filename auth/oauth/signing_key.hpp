@@ -1,4 +1,4 @@
-// The keys with which tokens are verified. libjose does the cryptography.
+// Keys for verifying token signatures. The cryptography is done by libjose.
 #pragma once
 
 #include <map>
@@ -14,20 +14,22 @@ struct json_t;
 
 namespace warren::auth {
 
-// Returns an error message if libjose is missing, or else an empty text. Everything below requires that it is there.
+// Loads libjose. Returns an error message if it is missing, and an empty string otherwise. Everything below requires
+// the library.
 std::string load_signature_library();
 
-// A key for RSA or ECDSA, or a shared secret for HMAC. Errors are reasons for the operator, and never quote a key.
+// An RSA or ECDSA key, or a shared secret for HMAC. Errors are messages for the operator, and never contain key
+// material.
 class SigningKey {
  public:
-  // Reads a JWK (RFC 7517), or one in the form of Cloud Foundry's UAA, which has the key in the member "value".
-  // Refuses a key whose "use", "key_ops" or "alg" reserves it for another purpose, such as encryption.
+  // Parses a JWK (RFC 7517), or the variant of Cloud Foundry's UAA, which stores the key in the "value" member. Rejects
+  // a key whose "use", "key_ops" or "alg" reserves it for another purpose, such as encryption.
   static Result<SigningKey, std::string> from_jwk(const JsonMap& jwk);
-  // Reads a public key or a certificate in PEM, or a JWK.
+  // Parses a PEM public key, a PEM certificate or a JWK.
   static Result<SigningKey, std::string> from_text(std::string_view text);
 
-  // The type of the key decides which algorithms a token may name. So "none" never passes, and no public key is taken
-  // for a shared secret.
+  // Verifies the token's signature. The key's type determines which algorithms the token may name, so "none" never
+  // passes, and a public key is never used as a shared secret.
   Result<Done, std::string> verify(const SignedToken& token) const;
   bool is_shared_secret() const { return type_ == "oct"; }
 
@@ -39,14 +41,14 @@ class SigningKey {
 
   std::shared_ptr<json_t> jwk_;  // never changes
   std::string type_;             // "RSA", "EC" or "oct"
-  std::string algorithm_;        // the only one for which it may be used; empty: any of its type
+  std::string algorithm_;        // the only algorithm allowed with this key; empty: any that fits its type
 };
 
-// By their ids.
+// Signing keys by key id.
 using SigningKeys = std::map<std::string, SigningKey, std::less<>>;
 
-// Reads the JWK Set of a provider. Skips keys for encryption, those of unknown types, and shared secrets, which a
-// public document cannot keep secret. A key without an id gets `default_id`.
+// Parses a provider's JWK Set. Skips encryption keys, keys of unknown types, and shared secrets, which are not secret
+// in a public document. A key without an id gets `default_id`.
 Result<SigningKeys, std::string> read_key_set(std::string_view text, std::string_view default_id);
 
 }  // namespace warren::auth

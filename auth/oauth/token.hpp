@@ -1,4 +1,4 @@
-// Access tokens in the format JWT (RFC 7519), and the users that their claims describe (docs/guides/logins.md).
+// JWT access tokens (RFC 7519), and the users that their claims describe (docs/guides/logins.md).
 #pragma once
 
 #include <map>
@@ -15,33 +15,35 @@
 
 namespace warren::auth {
 
-// The keys of auth_oauth2.* that say what a token must have, and what it means.
+// The auth_oauth2.* settings that define which tokens are valid, and how their claims are interpreted.
 struct TokenRules {
   std::string resource_server_id = {};
   bool verifies_audience = true;
-  bool requires_end = false;                     // the claim `exp`
-  std::optional<std::string> scope_prefix = {};  // none: the id and a dot
-  std::vector<std::string> name_claims = {};     // are tried before `sub` and `client_id`
-  std::vector<std::string> scope_claims = {};    // beside the standard ones; each is a name, or a path with dots
-  std::map<std::string, std::vector<std::string>, std::less<>> aliases = {};  // the scopes for which a role stands
-  std::vector<std::string> algorithms = {};                                   // empty: all that the key allows
-  std::string default_key = "default";                                        // for a token without `kid`
+  bool requires_end = false;                     // a token must contain the `exp` claim
+  std::optional<std::string> scope_prefix = {};  // nullopt: resource_server_id followed by a dot
+  std::vector<std::string> name_claims = {};     // claims for the user name, tried before `sub` and `client_id`
+  std::vector<std::string> scope_claims = {};    // additional claims with scopes; each is a name or a dotted path
+  std::map<std::string, std::vector<std::string>, std::less<>> aliases = {};  // maps a role to its scopes
+  std::vector<std::string> algorithms = {};  // the accepted algorithms; empty: all that the key allows
+  std::string default_key = "default";       // the key id for a token without `kid`
 };
 
-// A token in the compact form of RFC 7515, 7.1. Its signature is not checked yet. The views point into its text.
+// A token in the compact form of RFC 7515, 7.1, whose signature has not been verified yet. The views point into the
+// token's string.
 struct SignedToken {
-  std::string_view header;  // these three are in Base64
+  std::string_view header;  // header, claims and signature are Base64-encoded
   std::string_view claims;
   std::string_view signature;
-  std::string algorithm;  // the rules allow it
+  std::string algorithm;  // one that TokenRules allows
   std::string key_id;
 };
 
-// Reads only the header. Keys and URLs in it are ignored. All errors here are reasons for the operator.
+// Splits a token and parses only its header, ignoring any keys and URLs there. All errors in this file are messages for
+// the operator.
 Result<SignedToken, std::string> split_token(std::string_view text, const TokenRules& rules);
 
-// Checks the claims, and returns the user with its scopes. `issuers`: the accepted ones; empty: any. Requires: the
-// signature is verified.
+// Validates the claims, and returns the user with its scopes. `issuers`: the accepted issuers; empty: any. Requires:
+// the signature has been verified.
 Result<access::Identity, std::string> read_claims(const SignedToken& token, const TokenRules& rules,
                                                   std::span<const std::string> issuers, WallMs now, Trace& trace);
 
