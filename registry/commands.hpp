@@ -1,4 +1,4 @@
-// The changes of the registry, as entries of the controller's log (decision 62).
+// The commands that change the registry, stored as entries of the controller's log (decision 62).
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,7 @@
 
 namespace warren::registry {
 
-// Replaces the registration of the same connection or address. The store assigns the id.
+// Registers instances, replacing any registration of the same connection or address. The store assigns the id.
 struct Register {
   static constexpr RegistryCommandTag kTag = RegistryCommandTag::register_instances;
   Registration registration;
@@ -21,7 +21,8 @@ struct Register {
   }
 };
 
-// No effect unless there is a registration with this lifetime, and with the connection or else the address.
+// Removes the registration with this lifetime, identified by `connection` for Lifetime::connection and by `address`
+// otherwise. No effect if there is no such registration.
 struct Deregister {
   static constexpr RegistryCommandTag kTag = RegistryCommandTag::deregister;
   Name service;
@@ -40,7 +41,8 @@ struct Deregister {
 
 enum class Health : std::uint8_t { healthy, unhealthy, expired };
 
-// The result of beats or probes. No effect if the instance has been registered again, which changes the id.
+// Sets an instance's health, as determined from heartbeats or probes. No effect if the instance has been registered
+// again, because that changes its id.
 struct SetHealth {
   static constexpr RegistryCommandTag kTag = RegistryCommandTag::set_health;
   RecordId registration = 0;
@@ -53,8 +55,8 @@ struct SetHealth {
   }
 };
 
-// Removes the registrations of the connection; with client zero, of all connections of its process. The commands of one
-// batch remove about kRemovedMax instances, and must be repeated for the rest.
+// Removes the registrations of a connection or, if `connection.client` is zero, of all connections of that process. One
+// batch removes only about kRemovedMax instances; the command must be repeated for the rest.
 struct EndConnection {
   static constexpr RegistryCommandTag kTag = RegistryCommandTag::end_connection;
   static constexpr std::size_t kRemovedMax = 4000;
@@ -66,7 +68,7 @@ struct EndConnection {
   }
 };
 
-// Adds its metadata to that of an earlier override.
+// Sets an operator's override for an instance. Its metadata is merged into that of an earlier override.
 struct SetOverride {
   static constexpr RegistryCommandTag kTag = RegistryCommandTag::set_override;
   Override values;
@@ -77,7 +79,7 @@ struct SetOverride {
   }
 };
 
-// No effect if the instance is registered.
+// Removes the override of an instance. No effect while the instance is registered.
 struct ForgetOverride {
   static constexpr RegistryCommandTag kTag = RegistryCommandTag::forget_override;
   Name service;
@@ -90,12 +92,12 @@ struct ForgetOverride {
   }
 };
 
-// Whether the service must exist.
+// A precondition of SetService: whether the service must already exist.
 enum class Expect : std::uint8_t { either, absent, present };
 
 struct SetService {
   static constexpr RegistryCommandTag kTag = RegistryCommandTag::set_service;
-  ServiceSettings settings;  // the kind `any` keeps the stored one
+  ServiceSettings settings;  // ServiceKind::any keeps the stored kind
   Expect expect = Expect::either;
 
   template <class Self, class Visitor>
@@ -105,7 +107,7 @@ struct SetService {
   }
 };
 
-// Fails if it has instances.
+// Deletes a service. Fails if the service has instances.
 struct DeleteService {
   static constexpr RegistryCommandTag kTag = RegistryCommandTag::delete_service;
   Name service;
@@ -119,7 +121,7 @@ struct DeleteService {
 struct SetValue {
   static constexpr RegistryCommandTag kTag = RegistryCommandTag::set_value;
   Value value;
-  std::string expected_md5 = {};  // unless empty, a stored value must have it
+  std::string expected_md5 = {};  // for compare-and-set: if not empty, an existing value must have this MD5
   Author author = {};
 
   template <class Self, class Visitor>
@@ -145,13 +147,14 @@ struct RemoveValue {
 using Command = std::variant<Register, Deregister, SetHealth, EndConnection, SetOverride, ForgetOverride, SetService,
                              DeleteService, SetValue, RemoveValue>;
 
-// The settings of the proposing node. They travel with its commands, so that all nodes decide alike.
+// The limits configured on the proposing node. They are sent with its commands, so that all nodes enforce the same
+// ones.
 struct Limits {
   std::uint64_t instances = 0;
   std::uint64_t values = 0;
-  std::uint64_t bytes = 0;            // of all records but the history
-  std::uint64_t history_entries = 0;  // of one value
-  std::uint64_t history_bytes = 0;    // of all values
+  std::uint64_t bytes = 0;            // total size of all records except the history
+  std::uint64_t history_entries = 0;  // per value
+  std::uint64_t history_bytes = 0;    // total for all values
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -163,13 +166,13 @@ struct Limits {
   }
 };
 
-// One log entry.
+// A batch of registry commands, stored as one log entry.
 struct Batch {
-  std::uint64_t number = 0;  // among the batches of the proposer's process
-  WallMillis time_ms = 0;    // by its clock
+  std::uint64_t number = 0;  // sequence number within the proposing process
+  WallMillis time_ms = 0;    // the proposer's wall-clock time
   Limits limits = {};
-  std::vector<std::string> commands = {};  // each written with write_message()
-  bool renews_lists = false;               // all lists get the time of this batch, and are pushed
+  std::vector<std::string> commands = {};  // each encoded with write_message()
+  bool renews_lists = false;  // all instance lists get this batch's time, and are pushed to their subscribers
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -181,9 +184,9 @@ struct Batch {
   }
 };
 
-// Returns false if this version does not understand the entry.
+// Decodes a log entry. Returns false if this version does not understand it.
 bool decode(std::string_view entry, Batch& batch, std::vector<Command>& commands);
-// Whether the command is a change of definitions, which needs a disc node.
+// Whether the command changes definitions, so that committing it requires a disc node.
 bool is_definition(const Command& command);
 
 }  // namespace warren::registry

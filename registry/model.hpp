@@ -1,4 +1,4 @@
-// The objects of the registry (docs/guides/registry.md). They are also its records on disk and in snapshots.
+// The registry's data model (docs/guides/registry.md). The same structs are its records on disk and in snapshots.
 #pragma once
 
 #include <bit>
@@ -19,30 +19,30 @@ namespace warren::registry {
 
 inline constexpr std::string_view kDefaultGroup = "DEFAULT_GROUP";
 inline constexpr std::string_view kDefaultCluster = "DEFAULT";
-// The service in the vhost "/" whose instances are the running nodes.
+// The built-in service in the vhost "/" whose instances are the running broker nodes.
 inline constexpr std::string_view kBrokerService = "warren-amqp";
-// The most that registry.metadata_size_max can allow.
+// The highest allowed value of the setting registry.metadata_size_max.
 inline constexpr std::size_t kMetadataBytesMax = 64 << 10;
 inline constexpr std::size_t kLabelsMax = 256;
 inline constexpr std::size_t kBatchInstancesMax = 1000;
 
-// Identifies a record. Every new record has a higher one than all before. Zero: none.
+// Identifies a record. Each new record gets a higher id than all earlier ones. Zero: none.
 using RecordId = std::uint64_t;
-// A connection of one process. Zero: none.
+// Identifies a client connection within one process. Zero: none.
 using ClientId = std::uint64_t;
-// Since 1970.
+// Milliseconds since 1970.
 using WallMillis = std::uint64_t;
 
 enum class Status : std::uint8_t {
   invalid,
   forbidden,
   not_found,
-  conflict,     // a compare-and-set has lost
+  conflict,     // a compare-and-set has failed
   full,         // a limit is reached
   unavailable,  // another node, or a later attempt, may succeed; a change may have been applied
 };
 struct Error {
-  // The causes of Status::invalid for which the Nacos API defines a code of their own.
+  // The causes of Status::invalid for which the Nacos API defines a specific error code.
   enum class Cause : std::uint8_t {
     other,
     unknown_service,
@@ -79,7 +79,7 @@ inline Name broker_service() { return {"/", std::string(kDefaultGroup), std::str
 struct Address {
   std::string host;
   std::uint16_t port = 0;
-  std::string cluster;  // only a label
+  std::string cluster;  // the Nacos cluster name, which is only a label
 
   friend auto operator<=>(const Address&, const Address&) = default;
   template <class Self, class Visitor>
@@ -101,13 +101,13 @@ struct Label {
     visit.text(2, self.value);
   }
 };
-// No key occurs twice.
+// Key-value pairs with unique keys.
 using Metadata = std::vector<Label>;
 void set_label(Metadata& metadata, std::string_view key, std::string_view value);
-// `bytes_max`: the setting registry.metadata_size_max.
+// Returns an error if the metadata is larger than `bytes_max`, the setting registry.metadata_size_max.
 MaybeError check_metadata_size(const Metadata& metadata, std::uint64_t bytes_max);
 
-// A floating-point number in a record.
+// A floating-point number, stored in a record as its bit pattern.
 struct Real {
   std::uint64_t bits = 0;
 
@@ -134,13 +134,13 @@ struct Instance {
   }
 };
 
-// The times of an instance that sends beats. Keys of its metadata replace them.
+// The heartbeat interval and timeouts of an instance. Keys in the instance's metadata override these defaults.
 struct BeatTimes {
   Instant interval_ms = 5000;
   Instant unhealthy_ms = 15'000;
   Instant removal_ms = 30'000;
 };
-// None: the metadata has times that are invalid.
+// Returns an instance's BeatTimes, or nullopt if its metadata specifies invalid times.
 std::optional<BeatTimes> beat_times(const Metadata& metadata);
 
 // How long a registration lasts unless it is deregistered.
@@ -160,14 +160,15 @@ struct Connection {
   }
 };
 
-// A service has one for each connection, and one for each address that belongs to no connection.
+// The instances that one registrant has added to a service. A service has one registration per connection, and one per
+// address that belongs to no connection.
 struct Registration {
   static constexpr RegistryRecordTag kTag = RegistryRecordTag::registration;
   RecordId id = 0;
   Name service;
   Lifetime lifetime = Lifetime::connection;
-  Connection connection = {};            // only with that lifetime
-  std::vector<Instance> instances = {};  // with the other lifetimes exactly one
+  Connection connection = {};            // set only for Lifetime::connection
+  std::vector<Instance> instances = {};  // exactly one, except for Lifetime::connection
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -179,12 +180,12 @@ struct Registration {
   }
 };
 
-// An operator's values for an instance. They win over those of its registrations.
+// An operator's settings for an instance. They take precedence over the values in the instance's registrations.
 struct Override {
   static constexpr RegistryRecordTag kTag = RegistryRecordTag::instance_override;
   RecordId id = 0;
   Name service;
-  Instance instance;  // its health has no effect
+  Instance instance;  // its health is ignored
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -194,7 +195,7 @@ struct Override {
   }
 };
 
-// The instances that a service takes. With `any` its first one decides.
+// The kind of instances that a service accepts. With `any`, the first instance determines the kind.
 enum class ServiceKind : std::uint8_t { any, ephemeral, persistent };
 
 struct ServiceSettings {
@@ -202,7 +203,7 @@ struct ServiceSettings {
   RecordId id = 0;
   Name service;
   ServiceKind kind = ServiceKind::any;
-  Real protect_threshold = {};  // if no greater share of the instances is healthy, all are listed as healthy
+  Real protect_threshold = {};  // if the healthy share of instances is at or below this, all are listed as healthy
   Metadata metadata = {};
 
   template <class Self, class Visitor>
@@ -221,8 +222,8 @@ struct Value {
   RecordId id = 0;
   Name name;
   std::string content = {};  // UTF-8, never empty
-  std::string md5 = {};      // of the content, in hexadecimal
-  std::string type = {};     // "yaml"; never checked against the content
+  std::string md5 = {};      // MD5 of the content, in hexadecimal
+  std::string type = {};     // such as "yaml"; never checked against the content
   std::string application = {};
   WallMillis modified_ms = 0;
 
@@ -237,7 +238,7 @@ struct Value {
     visit.number(7, self.modified_ms);
   }
 };
-// Computes the MD5. An empty type is "text".
+// Builds a Value and computes its MD5. An empty type defaults to "text".
 Value make_value(Name name, std::string content, std::string_view type);
 
 struct Author {
@@ -257,7 +258,7 @@ struct HistoryEntry {
   static constexpr RegistryRecordTag kTag = RegistryRecordTag::history_entry;
   RecordId id = 0;
   Edit edit = Edit::created;
-  Value value;  // the created one, or else the one before the edit
+  Value value;  // the new value for Edit::created; otherwise the value before the edit
   Author author = {};
   WallMillis time_ms = 0;
 
@@ -271,15 +272,15 @@ struct HistoryEntry {
   }
 };
 
-// The instances of a service at one time, with their overrides. Immutable, so that other threads may read it.
+// A snapshot of a service's instances, with their overrides applied. Immutable, so that other threads may read it.
 struct InstanceList {
   Name service;
-  std::vector<std::shared_ptr<const Instance>> instances = {};  // by address; each address once
+  std::vector<std::shared_ptr<const Instance>> instances = {};  // sorted by address; addresses are unique
   bool is_persistent = false;
-  bool exists = false;  // it has instances or settings
+  bool exists = false;  // the service has instances or settings
   std::optional<ServiceSettings> settings = {};
-  WallMillis time_ms = 0;  // greater than that of every list of this service with an earlier state, on any node
-  // For the thread of the protocols only: the instances as they were written for clients, by filter.
+  WallMillis time_ms = 0;  // greater than in every earlier list of this service, on any node
+  // Caches the instances' JSON for clients, keyed by filter. Only the protocol thread may use it.
   mutable std::map<std::string, std::shared_ptr<const std::string>> cached_json = {};
 };
 
@@ -288,7 +289,7 @@ using RegistrationPtr = std::shared_ptr<const Registration>;
 using ValuePtr = std::shared_ptr<const Value>;
 using HistoryPtr = std::shared_ptr<const HistoryEntry>;
 
-// These return why a client's input is invalid.
+// These functions validate a client's input, and return an error if it is invalid.
 MaybeError check_service_name(const Name& service);
 MaybeError check_value_name(const Name& value);
 MaybeError check(const Instance& instance);

@@ -1,4 +1,4 @@
-// The inputs of a node's registry, from protocols and operators, and its outputs.
+// The inputs that protocols and operators give to a node's registry, and the registry's outputs.
 #pragma once
 
 #include <cstddef>
@@ -20,40 +20,41 @@ struct PageRange {
   std::size_t skipped = 0;
   std::size_t size = std::numeric_limits<std::uint32_t>::max();
 };
-// Has only what the user may read.
+// One page of a listing. Contains only items that the user may read.
 template <class Item>
 struct Page {
-  std::size_t total = 0;  // on all pages
+  std::size_t total = 0;  // number of items on all pages
   std::vector<Item> items = {};
 };
 
-// ---- calls; the commands that are calls too have an empty answer ----
+// ---- calls; a Command that is used as a call has an empty answer ----
 
-// Keeps an instance with that lifetime alive. Answer: BeatAnswer.
+// A heartbeat that keeps an instance with Lifetime::beats alive. Answer: BeatAnswer.
 struct Beat {
   Name service;
   Instance instance;
-  bool may_register = false;  // otherwise only the address counts
+  bool may_register = false;  // register an unknown instance; if false, only the instance's address is used
 };
 struct BeatAnswer {
   bool is_known = false;
   Instant interval_ms = 0;
 };
 
-// Answer: ListPtr.
+// Fetches the instances of a service. Answer: ListPtr.
 struct GetInstances {
   Name service;
 };
-// Answer: ListPtr. A push follows a subscription, even if nothing changes.
+// Starts or ends a subscription to a service. Answer: ListPtr. A new subscription always gets a push, even if nothing
+// changes.
 struct Subscribe {
   Name service;
   bool on = true;
 };
 
-// Answer: Page<ServiceSummary>.
+// Lists the services of a vhost. Answer: Page<ServiceSummary>.
 struct ListServices {
   std::string vhost;
-  std::string group = {};  // empty: all
+  std::string group = {};  // empty: all groups
   PageRange range = {};
 };
 struct ServiceSummary {
@@ -63,36 +64,36 @@ struct ServiceSummary {
   bool is_persistent = false;
 };
 
-// Answer: ValuePtr.
+// Fetches a configuration value. Answer: ValuePtr.
 struct GetValue {
   Name name;
 };
 
-// Adds values to those that the client listens to, or removes them. Answer: StaleValues.
+// Starts or stops listening for changes of configuration values. Answer: StaleValues.
 struct Listen {
   struct Known {
     Name name;
-    std::string md5;  // empty: the client has no value
+    std::string md5;  // MD5 of the client's cached value; empty: it has none
   };
   std::vector<Known> values;
   bool on = true;
 };
 struct StaleValues {
-  std::vector<std::size_t> indexes;  // in Listen::values
+  std::vector<std::size_t> indexes;  // the entries of Listen::values that are out of date
 };
 
-// Answer: Page<ValuePtr>. An empty group or name matches all.
+// Searches the configuration values. An empty group or name matches everything. Answer: Page<ValuePtr>.
 struct SearchValues {
   Name pattern;
-  bool has_wildcards = false;  // '*' matches any text
+  bool has_wildcards = false;  // '*' matches any string
   PageRange range = {};
 };
 
-// Answer: Page<HistoryPtr>, the newest first.
+// Fetches the history of a configuration value. Answer: Page<HistoryPtr>, newest first.
 struct GetHistory {
   Name name;
   PageRange range = {};
-  RecordId id = 0;  // unless zero: only this entry, which must exist
+  RecordId id = 0;  // if not zero: fetch only this entry, which must exist
 };
 // Undoes the edit of a history entry with a new edit.
 struct RollBack {
@@ -108,7 +109,7 @@ struct Namespace {
   std::string description = {};  // of the vhost
 };
 
-// Answer: Token. Requires: the credentials name a user.
+// Requests an access token. Answer: Token. Requires: the credentials identify a user.
 struct IssueToken {};
 struct Token {
   std::string text;
@@ -128,7 +129,7 @@ using Answer = std::variant<std::monostate, BeatAnswer, ListPtr, Page<ServiceSum
                             Page<ValuePtr>, Page<HistoryPtr>, Page<Namespace>, Token>;
 using Outcome = Result<Answer, Error>;
 
-// With none of these the client is the anonymous user, if there is one.
+// If neither field is set, the client acts as the anonymous user, if one is configured.
 struct Credentials {
   std::string token = {};
   access::PrincipalPtr user = {};  // accepted by the chain of backends, or the operator; overrides the token
@@ -136,12 +137,12 @@ struct Credentials {
   bool is_operator() const { return user != nullptr && user->is_operator(); }
 };
 
-// Gets exactly one Response.
+// A call from a client or an operator. Each request gets exactly one Response.
 struct Request {
-  ClientId client = 0;   // zero: none that could own instances or get pushes
+  ClientId client = 0;   // zero: the sender has no connection that could own instances or receive pushes
   std::uint64_t id = 0;  // chosen by the driver
   Credentials credentials = {};
-  std::string address = {};  // of the client, for the history
+  std::string address = {};  // the client's network address, recorded in the history
   Call call = CheckLogin{};
 };
 struct Response {
@@ -153,21 +154,22 @@ struct Response {
 // Ends the registrations, subscriptions and listeners of the client.
 struct ClientGone {
   ClientId client = 0;
-  bool was_sent_away = false;  // by this node, so that its registrations get the grace period
+  bool was_sent_away = false;  // this node disconnected the client, so its registrations get the grace period
 };
 
 // Asks the driver to open a TCP connection, and to answer with a ProbeResult within a few seconds.
 struct Probe {
   RecordId registration = 0;
   Address address;
-  std::string vhost = {};  // of the instance
+  std::string vhost = {};  // the instance's vhost
 };
 struct ProbeResult {
   RecordId registration = 0;
   bool is_reachable = false;
 };
 
-// Replaces the keys of tokens. The first one signs, and all are accepted. Requires: there is at least one.
+// Replaces the keys for signing tokens. The first key signs new tokens, and all are accepted. Requires: at least one
+// key.
 struct TokenKeys {
   std::vector<Secret> keys;
 };
@@ -180,12 +182,13 @@ struct ValuePush {
   Name name;
   std::vector<ClientId> clients;
 };
-// The client has lost registrations, or may not read what it watches. The driver closes it, so that it asks again.
+// Tells the driver to disconnect a client that has lost registrations or may no longer read what it watches, so that
+// the client reconnects and repeats its requests.
 struct Evict {
   ClientId client = 0;
 };
 
-// Both keep their order.
+// Inputs and outputs are each processed in order.
 using Input = std::variant<Request, ClientGone, ProbeResult, TokenKeys>;
 using Output = std::variant<Response, ListPush, ValuePush, Evict, Probe>;
 

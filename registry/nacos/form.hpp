@@ -13,16 +13,16 @@
 
 namespace warren::registry::nacos {
 
-// An empty parameter counts as absent. The functions that convert one return the default if it is invalid, and keep the
-// first such error.
+// An empty parameter counts as absent. If a parameter is invalid, the typed getters return the default, and the first
+// such error is kept for error().
 class Form {
  public:
   static constexpr std::size_t kParametersMax = 100;
 
-  // Adds those of "a=1&b=2". Of equal names the first wins.
+  // Adds the parameters of a string such as "a=1&b=2". If a name repeats, the first value wins.
   void parse(std::string_view text);
   void add(std::string name, std::string value);
-  // Like add(), but this value wins.
+  // Like add(), but replaces an existing value.
   void set(std::string name, std::string value);
 
   std::string_view text(std::string_view name) const;
@@ -30,10 +30,10 @@ class Form {
   bool flag(std::string_view name, bool by_default);
   double real(std::string_view name, double by_default);
   std::int64_t integer(std::string_view name, std::int64_t by_default);
-  // A JSON object, or "a=b,c=d".
+  // Parses the parameter as metadata: either a JSON object or "a=b,c=d".
   Metadata metadata(std::string_view name);
 
-  // Fails if one of these is present, because the client would rely on its effect.
+  // Records an error if any of these unsupported parameters is present, because the client would rely on its effect.
   void refuse(std::initializer_list<std::string_view> unsupported);
 
   void fail(std::string why, ResultCode code = codes::kInvalidParameter);
@@ -49,7 +49,7 @@ class Form {
   ResultCode error_code_ = codes::kSuccess;
 };
 
-// Removes the text up to the separator, or all of it, and returns that text.
+// Removes and returns the part of `text` before the separator, or all of `text` if there is no separator.
 std::string_view take_until(std::string_view& text, char separator);
 
 }  // namespace warren::registry::nacos

@@ -1,4 +1,4 @@
-// The requests of Nacos over gRPC as calls of the registry, and their responses.
+// Translates Nacos gRPC requests into registry calls, and the results into responses.
 #pragma once
 
 #include <functional>
@@ -11,35 +11,35 @@
 
 namespace warren::registry::nacos {
 
-// Many clients fetch a value right after its change. They share its JSON.
+// Shares the JSON of a configuration value among clients, because many fetch a value right after it changes.
 class ValueCache {
  public:
   std::shared_ptr<const std::string> json_of(const ValuePtr& value);
 
  private:
   std::map<std::weak_ptr<const Value>, std::weak_ptr<const std::string>, std::owner_less<>> texts_;
-  std::shared_ptr<const std::string> last_;  // kept when no client needs it
+  std::shared_ptr<const std::string> last_;  // the latest JSON, kept even if no client holds it
 };
 
-// Returns the fields of a successful response, each after a comma.
+// Formats the JSON fields of a successful response, each preceded by a comma.
 using WriteFields = std::function<Text(const Answer&, ValueCache&)>;
 
 struct GrpcCall {
   std::string_view response_type;
   Result<Call, Error> call = Call(CheckLogin{});
-  WriteFields write = nullptr;  // null: there are none
-  std::string clusters = {};    // of a subscription
+  WriteFields write = nullptr;  // null: the response has no extra fields
+  std::string clusters = {};    // the cluster filter of a subscription
 };
 
-// None: the type is unknown. `spellings`: of the connection.
+// Translates a gRPC request into a call; nullopt if its type is unknown. `spellings` belongs to the connection.
 std::optional<GrpcCall> read_grpc_call(std::string_view type, const JsonMap& request, Spellings& spellings);
 
-// These return a whole Payload.
+// These functions return a complete encoded Payload.
 Text success_response(std::string_view type, Text fields);
 Text error_response(std::string_view type, int code, std::string_view why);
-// An error that another node may not have becomes an ErrorResponse, after which clients try again.
+// An error that may not occur on another node is sent as an ErrorResponse, which makes clients retry.
 Text error_response(std::string_view type, const Error& error);
-// The fields of the object, each after a comma.
+// Formats the object's fields as JSON, each preceded by a comma.
 Text fields_of(const JsonMap& object);
 Text service_info_field(const InstanceList& list, const ListFormat& format);
 

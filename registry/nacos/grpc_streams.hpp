@@ -1,5 +1,5 @@
-// The server's side of one gRPC connection with the two methods of Nacos: bytes in, messages out, and back
-// (gRPC over HTTP/2, RFC 9113).
+// The server side of one gRPC connection with the two Nacos methods: converts between bytes and messages (gRPC over
+// HTTP/2, RFC 9113).
 #pragma once
 
 #include <cstddef>
@@ -17,16 +17,16 @@ struct nghttp2_session;
 
 namespace warren::registry::nacos {
 
-// Invalid input of a call ends that call with a status of gRPC; other invalid input ends the connection.
+// Invalid input within a call ends that call with a gRPC status; any other invalid input ends the connection.
 class GrpcStreams {
  public:
   static constexpr std::uint32_t kStreamsMax = 256;
-  // A flag for compression, and the length.
+  // The gRPC message prefix: a compression flag and the length.
   static constexpr std::size_t kPrefixBytes = 5;
   using StreamId = std::int32_t;
   struct Message {
     StreamId stream = 0;
-    std::string bytes;  // with their prefix; they stay in the InputShare until release()
+    std::string bytes;  // including the prefix; charged to the InputShare until release()
 
     std::string_view content() const { return std::string_view(bytes).substr(kPrefixBytes); }
   };
@@ -35,30 +35,30 @@ class GrpcStreams {
   explicit GrpcStreams(InputShare& share);
   ~GrpcStreams();
 
-  // Returns the complete messages.
+  // Parses bytes from the client, and returns the complete messages.
   std::vector<Message> receive(std::string_view bytes, Instant now);
   void release(std::size_t bytes) { (void)share_.resize(share_.size() - bytes); }
-  // The bidirectional stream; zero: none was opened.
+  // The bidirectional stream for pushes; zero: the client has not opened one.
   StreamId push_stream() const { return push_stream_; }
   bool is_open(StreamId id) const { return streams_.contains(id); }
 
-  // Ends a unary call with its response, or adds a push. Ignores closed streams.
+  // Sends the response that ends a unary call, or a push on the push stream. Does nothing if the stream is closed.
   void send(StreamId id, Text message);
-  // Ends a unary call without one.
+  // Ends a unary call with an error instead of a response.
   void refuse(StreamId id, std::string_view why);
   bool has_unsent(StreamId id) const { return is_open(id) && !streams_.at(id).output.empty(); }
   std::size_t unsent_bytes() const { return unsent_bytes_; }
-  // See Text::held_bytes().
+  // The memory held by unsent output; see Text::held_bytes().
   std::size_t held_bytes() const;
-  // Appends frames until there are no more for now, or `out` has about this size.
+  // Appends pending frames to `out`, until none is left or `out` holds about `bytes` bytes.
   void write(std::string& out, std::size_t bytes, Instant now);
-  // Since when a request has been incomplete, or output has not moved; kNever: there is none.
+  // The time since which a request has been incomplete, or output has made no progress; kNever if neither applies.
   Instant stalled_since() const;
 
-  // Ignores further input, and lets write() send GOAWAY. A session of nghttp2 that is terminated in one of its
-  // callbacks continues to parse, and aborts at the next invalid frame.
+  // Ignores further input, and makes write() send GOAWAY. Termination is deferred because an nghttp2 session that is
+  // terminated inside a callback continues to parse, and aborts at the next invalid frame.
   void close() { is_closing_ = true; }
-  // The connection must be closed when its output is written.
+  // Whether the connection must be closed once its output is written.
   bool has_ended() const;
 
  private:
@@ -68,15 +68,15 @@ class GrpcStreams {
     Kind kind = Kind::unknown;
     Instant waits_since = 0;
     std::string input = {};
-    std::vector<Text> output = {};  // only the push stream has several
-    std::size_t sent = 0;           // of the first
+    std::vector<Text> output = {};  // unsent messages; only the push stream has more than one
+    std::size_t sent = 0;           // bytes of output.front() already sent
   };
 
   void on_headers(StreamId id, Stream& stream);
   void on_data(StreamId id, Stream& stream, std::string_view bytes);
   void on_end_of_input(StreamId id, Stream& stream);
   void on_closed(StreamId id);
-  // Returns the number of bytes that it has copied.
+  // Copies up to `bytes` bytes of the stream's output to `to`, and returns how many it copied.
   std::size_t read_output(Stream& stream, char* to, std::size_t bytes);
   void start_response(StreamId id);
   void fail(StreamId id, Stream& stream, int status, std::string_view why);
@@ -86,7 +86,7 @@ class GrpcStreams {
   StreamId push_stream_ = 0;
   std::vector<Message> received_;
   std::size_t unsent_bytes_ = 0;
-  int continuations_ = 0;  // frames in a row
+  int continuations_ = 0;  // consecutive CONTINUATION frames
   bool is_closing_ = false;
   bool has_failed_ = false;
   Instant now_ = 0;

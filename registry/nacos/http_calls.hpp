@@ -1,4 +1,4 @@
-// The routes of Nacos's HTTP API as calls of the registry, and their responses.
+// Translates requests to the Nacos HTTP API into registry calls, and the results into responses.
 #pragma once
 
 #include <functional>
@@ -19,24 +19,24 @@ struct HttpReply {
   Text body = {};
   std::string_view content_type = "text/plain;charset=UTF-8";
   std::vector<std::pair<std::string_view, std::string>> headers = {};
-  // For wrap_result().
-  std::optional<ResultCode> code = {};  // none: it follows from the status
+  // The next two fields are used by wrap_result().
+  std::optional<ResultCode> code = {};  // nullopt: derived from `status`
   bool needs_wrapping = true;
 };
 using Reshape = void (*)(HttpReply& reply);
 inline constexpr std::string_view kJsonType = "application/json;charset=UTF-8";
 inline constexpr std::string_view kZipType = "application/zip";
 
-// A namespace is a vhost.
+// A change to a Nacos namespace, which is a vhost in Warren.
 struct NamespaceChange {
   enum class Kind : std::uint8_t { create, update, remove };
 
   Kind kind = Kind::create;
-  std::string vhost;        // empty: the driver makes up a name
-  std::string description;  // the name for people, and after ": " a longer text
+  std::string vhost;        // empty: the driver generates a name
+  std::string description;  // the display name, optionally followed by ": " and a description
 };
 
-// The values of a namespace arrive or leave as a zip.
+// Import and export of a namespace's configuration values as a zip archive.
 struct ArchiveImport {
   std::string vhost;
   std::string zip;
@@ -46,31 +46,32 @@ struct ArchiveExport {
   Name pattern;  // as in SearchValues, with wildcards
 };
 
-// Work that only an administrator may ask for, and that an operation of the broker does instead of the registry.
+// A task that requires an administrator, and is carried out by a broker operation instead of the registry.
 using AdminTask = std::variant<NamespaceChange, ArchiveImport, ArchiveExport>;
 
 struct HttpCall {
   Call call = CheckLogin{};
   std::function<HttpReply(const Answer&)> reply = nullptr;
-  // For a long poll without stale values: how long it waits for a change, and its reply to one.
+  // For a long poll whose values are all up to date: how long it waits for a change, and how it replies to one.
   Instant hold_ms = 0;
   std::function<HttpReply(const Name& value)> reply_to_change = nullptr;
-  // The driver does this for the user of the answer, which is a Token. The task gives the reply.
+  // If set, the call's answer is a Token. The driver runs the task as that token's user, and the task produces the
+  // reply.
   std::optional<AdminTask> admin_task = {};
-  // Change a reply of either kind with the status 200, and one with another status; null: it stays as it is.
+  // Post-process a reply with status 200 (`reshape`) or with any other status (`reshape_error`); null: no change.
   Reshape reshape = nullptr;
   Reshape reshape_error = nullptr;
 };
 
 struct HttpRoute {
   std::string_view method;
-  std::string_view path;       // below /nacos
-  HttpCall (*read)(Form&);     // the call is valid if the form has no error afterwards; null: see `text`
-  std::string_view text = {};  // the reply, which needs no login
+  std::string_view path;       // relative to /nacos
+  HttpCall (*read)(Form&);     // builds the call, which is valid unless the form has an error; null: use `text`
+  std::string_view text = {};  // a fixed reply that needs no authentication
   bool needs_serving_node = true;
 };
 
-// Headers that the routes read as parameters.
+// HTTP headers that the routes treat as request parameters.
 inline constexpr std::string_view kParameterHeaders[] = {"accessToken", "casMd5", "betaIps", "Long-Pulling-Timeout",
                                                          "Long-Pulling-Timeout-No-Hangup"};
 
@@ -83,13 +84,13 @@ HttpReply error_reply(const Form& form);
 
 // ---- shared by the routes of all versions ----
 
-// The codes in the reply to a beat.
+// The result codes in the reply to a heartbeat.
 inline constexpr int kBeatKnown = 10200, kBeatUnknown = 20404;
 
 Name read_service(Form& form);
 Address read_address(Form& form);
 Name read_value_name(Form& form);
-// `clusters`: the name of the parameter that has them.
+// `clusters`: the name of the parameter that contains the cluster filter.
 ListFormat read_list_format(Form& form, std::string_view clusters);
 PageRange read_page(Form& form);
 SearchValues read_search(Form& form);

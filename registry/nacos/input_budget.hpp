@@ -1,4 +1,4 @@
-// Shares the memory for long requests between the connections of a node.
+// Divides the memory for large requests among the registry connections of a node.
 #pragma once
 
 #include <algorithm>
@@ -8,17 +8,17 @@
 
 namespace warren::registry::nacos {
 
-// A token may be anywhere in a request, so some requests must be read before their login is known. Connections that
-// have not logged in share a small pool of their own.
+// The token may be anywhere in a request, so some requests must be read before the client is authenticated.
+// Unauthenticated connections therefore share a separate, small pool.
 struct InputBudget {
   static constexpr std::size_t kBeforeLoginBytes = 2 * kMessageBytesMax;
   static constexpr std::size_t kAfterLoginBytes = 6 * kMessageBytesMax;
 
-  std::size_t before_login = kBeforeLoginBytes;  // bytes that are left
+  std::size_t before_login = kBeforeLoginBytes;  // bytes still available in each pool
   std::size_t after_login = kAfterLoginBytes;
 };
 
-// The memory that a call takes beside its texts. A short request can have many empty records.
+// The memory that a call needs in addition to its strings. A short request can contain many empty records.
 inline std::size_t record_bytes(const Call& call) {
   constexpr std::size_t kRecordBytes = 256;
   std::size_t bytes = 0;
@@ -29,7 +29,7 @@ inline std::size_t record_bytes(const Call& call) {
   return bytes;
 }
 
-// One connection's part. Requires: the budget outlives it.
+// One connection's share of the InputBudget. Requires: the budget outlives this object.
 class InputShare {
  public:
   static constexpr std::size_t kFreeBytes = 32 << 10;
@@ -42,7 +42,7 @@ class InputShare {
   void on_login() { has_login_ = true; }
   bool has_login() const { return has_login_; }
   std::size_t size() const { return bytes_; }
-  // False: there is no room, and the size stays. Shrinking succeeds.
+  // Sets the size of this share. Returns false, and changes nothing, if there is no room. Shrinking always succeeds.
   [[nodiscard]] bool resize(std::size_t bytes) {
     if (charged_ == 0) held_since_ = kNever;
     if (charged_ == 0) pool_ = has_login_ ? &budget_.after_login : &budget_.before_login;
@@ -53,8 +53,8 @@ class InputShare {
     bytes_ = bytes;
     return true;
   }
-  // Must be called about once a second. Returns whether the connection has held memory for long while it is scarce, and
-  // must be closed.
+  // Must be called about once a second. Returns whether the connection must be closed, because it has held memory for
+  // too long while its pool is running low.
   bool is_overdue(Instant now) {
     constexpr Instant kScarceHeld_ms = 1500;
     if (charged_ == 0) return false;
@@ -66,10 +66,10 @@ class InputShare {
 
  private:
   InputBudget& budget_;
-  std::size_t* pool_ = nullptr;  // from which `charged_` was taken
+  std::size_t* pool_ = nullptr;  // the pool from which `charged_` was taken
   std::size_t charged_ = 0;
   std::size_t bytes_ = 0;
-  Instant held_since_ = kNever;  // the first check since `charged_` was zero
+  Instant held_since_ = kNever;  // time of the first is_overdue() call since `charged_` was zero
   bool has_login_ = false;
 };
 

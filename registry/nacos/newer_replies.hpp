@@ -5,14 +5,14 @@
 
 namespace warren::registry::nacos {
 
-// Returns {"code": ..., "message": ..., "data": ...} with the body as the data, for a result and for an error alike. A
-// zip stays as it is.
+// Wraps the body of a result or an error as the data of {"code": ..., "message": ..., "data": ...}. A zip archive is
+// returned unchanged.
 HttpReply wrap_result(HttpReply reply);
 
-// ---- from the answer of the registry ----
+// ---- built from the registry's answer ----
 
 HttpReply whole_instance_reply(const InstanceList& list, const Address& address);
-// Only the list of hosts of a ServiceInfo.
+// Replies with only the `hosts` array of a ServiceInfo.
 HttpReply hosts_reply(const InstanceList& list, const ListFormat& format);
 HttpReply service_details_reply(const Answer& answer);
 JsonMap service_summary_json(const ServiceSummary& service);
@@ -20,14 +20,14 @@ HttpReply client_value_reply(const Answer& answer);
 HttpReply value_details_reply(const Answer& answer);
 JsonMap value_summary_json(const Value& value);
 
-// ---- from the reply of v1; each is a Reshape ----
+// ---- Reshape functions that convert a v1 reply ----
 
 void only_data(HttpReply& reply);
 void without_wrapping(HttpReply& reply);
 void beat_code(HttpReply& reply);
 void instance_fields(HttpReply& reply);
 void service_names(HttpReply& reply);
-// For an entry of a history, and for a page of them.
+// These two convert either one history entry or a page of entries.
 void history_fields_v2(HttpReply& reply);
 void history_fields_v3(HttpReply& reply);
 void namespace_fields(HttpReply& reply);
@@ -35,7 +35,7 @@ void namespace_creation_v2(HttpReply& reply);
 void namespace_creation_v3(HttpReply& reply);
 void namespace_removal(HttpReply& reply);
 
-// ---- from an error of v1; each is a Reshape ----
+// ---- Reshape functions that convert a v1 error ----
 
 void override_error(HttpReply& reply);
 void client_value_error(HttpReply& reply);

@@ -1,8 +1,8 @@
 // The routes of Nacos's HTTP APIs v2 and v3.
 //
-// They do the same as those of v1, under other paths and with other names for parameters and fields. So each one
-// renames its parameters, lets the route of v1 read them, and reshapes the reply.
-// A parameter that Nacos would apply is either applied or refused.
+// They do the same as the v1 routes, but with different paths, parameter names and field names. So each route renames
+// its parameters, passes them to the v1 route, and reshapes the reply. A parameter that Nacos would apply is either
+// applied or rejected.
 #pragma once
 
 #include <span>

@@ -1,4 +1,4 @@
-// The one protobuf message of Nacos over gRPC.
+// Encodes and decodes Payload, the only protobuf message of the Nacos gRPC protocol.
 #pragma once
 
 #include <optional>
@@ -8,14 +8,14 @@
 
 namespace warren::registry::nacos {
 
-// Points into the message.
+// A decoded Payload. The views point into the received message.
 struct Payload {
-  std::string_view type = {};  // "InstanceRequest"
+  std::string_view type = {};  // such as "InstanceRequest"
   std::string_view token = {};
   std::string_view json = {};
 };
 
-// None: the message is no valid protobuf.
+// Returns nullopt if the message is not valid protobuf.
 std::optional<Payload> read_payload(std::string_view message);
 Text write_payload(std::string_view type, Text json);
 

@@ -31,7 +31,7 @@ inline constexpr ResultCode kServiceInUse{21009, "service delete failure"};
 inline constexpr ResultCode kInvalidNamespace{22000, "illegal namespace"};
 inline constexpr ResultCode kUnknownNamespace{22001, "namespace not exist"};
 inline constexpr ResultCode kExistingNamespace{22002, "namespace already exist"};
-// Nacos also gives it to faults of the client for which it has no code.
+// Nacos also uses this code for client errors that have no specific code.
 inline constexpr ResultCode kServerError{30000, "server error"};
 inline constexpr ResultCode kInvalidArchive{100004, "Failed to parse data"};
 

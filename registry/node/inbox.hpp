@@ -1,4 +1,4 @@
-// The inputs that wait for the registry.
+// Queues the inputs that the registry has not processed yet.
 #pragma once
 
 #include <cstddef>
@@ -11,12 +11,13 @@
 
 namespace warren::registry {
 
-// Clients take turns, so that the long requests of one do not delay another. The inputs of a client keep their order.
+// Serves clients round-robin, so that one client's expensive requests do not delay the others. Each client's inputs
+// keep their order.
 class Inbox {
  public:
   static constexpr std::size_t kRequestsMax = 20'000;
 
-  // If too many wait, a request is not added, and this returns its response.
+  // Queues the input. If the inbox is full, a request is rejected instead, and its error response is returned.
   std::optional<Response> add(Input input);
   bool empty() const { return size_ == 0; }
   // Requires: !empty().
@@ -24,7 +25,7 @@ class Inbox {
 
  private:
   std::unordered_map<ClientId, std::list<Input>> by_client_;  // no list is empty
-  std::deque<ClientId> turns_;                                // its keys
+  std::deque<ClientId> turns_;                                // the keys of `by_client_`, in round-robin order
   std::size_t size_ = 0;
 };
 

@@ -1,4 +1,4 @@
-// Decides when persistent instances are probed, and what the results mean.
+// Schedules the health probes of persistent instances, and interprets their results.
 #pragma once
 
 #include <map>
@@ -16,15 +16,15 @@ class Probes {
   static constexpr std::size_t kOpenMax = 200;
   static constexpr int kFailuresMax = 3;
 
-  // Appends the probes that are due, those that have waited longest first. The vhosts have equal parts of kOpenMax.
+  // Appends the probes that are due, longest-waiting first. Each vhost gets an equal share of kOpenMax.
   void start_due(const Services& services, Instant now, std::vector<Output>& outputs);
-  // Returns the change of health, if there is one.
+  // Records a probe's result, and returns a command if it changes the instance's health.
   std::optional<SetHealth> on_result(const ProbeResult& result, const Services& services);
 
  private:
   struct Probed {
     Instant next_at = 0;
-    int failures = 0;  // in a row
+    int failures = 0;  // consecutive failed probes
     bool is_open = false;
   };
 

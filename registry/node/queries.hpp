@@ -1,4 +1,4 @@
-// The calls that search the store.
+// Answers the read-only calls that search the registry's store.
 #pragma once
 
 #include <string>
@@ -8,7 +8,7 @@
 
 namespace warren::registry {
 
-// Lives for one request.
+// A visitor that answers one request, and exists only for its duration.
 struct Queries {
   const RegistryStore& store;
   Access& access;

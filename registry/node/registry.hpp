@@ -16,7 +16,7 @@
 
 namespace warren::registry {
 
-// For the controller, whose result goes to Registry::on_completed().
+// A batch for the controller to replicate. The result must be passed to Registry::on_completed().
 struct Proposal {
   std::uint64_t number = 0;
   bool is_definition = false;
@@ -26,39 +26,42 @@ struct Proposal {
 struct Effects {
   std::vector<Output> outputs;
   std::vector<Proposal> proposals;
-  std::vector<RecordId> beats;           // for the leader
-  std::vector<std::string> audit_lines;  // for the log: the lasting changes that clients have requested
+  std::vector<RecordId> beats;           // instance heartbeats to forward to the leader
+  std::vector<std::string> audit_lines;  // log lines about the persistent changes that clients have requested
 };
 
 class Registry {
  public:
-  // Requires: the store outlives this. The caller changes it, and reports that below.
+  // Requires: the store outlives this object. The caller modifies the store, and reports each change with the functions
+  // below.
   Registry(Settings settings, const RegistryStore& store) : settings_(std::move(settings)), store_(store) {}
 
-  // take_effects() handles it, in its turn.
+  // Queues an input, which a later take_effects() handles.
   void add(Input input);
-  // From another node.
+  // Records instance heartbeats that another node has forwarded.
   void on_beats(std::span<const RecordId> beats, Instant now) { expiry_.on_beats(beats, now); }
 
-  // ---- the store ----
+  // ---- changes of the store ----
 
   void on_changed(const Changes& changes);
-  // A batch of this process was applied.
+  // Call when a batch that this process proposed has been applied.
   void on_applied(std::uint64_t number, const std::vector<MaybeError>& results);
   void on_completed(std::uint64_t number, const MaybeError& failure);
-  // The leader took this process for lost, and removes the registrations of its clients.
+  // Evicts the clients that have registered instances, because the leader considers this process lost and is removing
+  // their registrations.
   void evict_all();
-  // Ends the connections that have registered instances as a user whom the catalog does not have.
+  // Evicts the connections that have registered instances as a user who is no longer in the catalog.
   void evict_deleted_users(const broker::Catalog& catalog);
-  // The store is about to drop the vhost, with the registrations of this process in it.
+  // Evicts the clients of this process that have registrations in the vhost. Call before the store drops the vhost.
   void evict_from(const std::string& vhost, const Connection& process);
-  // Clients may have lists from this node whose state the cluster has discarded, and would ignore those with an
-  // earlier time. So all lists must get a time after this one, and after that of the clock.
+  // Gives all instance lists a time later than both `after_ms` and the clock. Clients may hold lists from a state that
+  // the cluster has discarded, and would ignore lists with an earlier time.
   void renew_lists(WallMillis after_ms);
-  // A snapshot has replaced the store.
+  // Call after a snapshot has replaced the store.
   void on_replaced(const RegistryStore& former, const Connection& process);
 
-  // Does what is due, within the work of a step. Must be called after the calls above, and at the deadline.
+  // Does the work that is due, within one step's budget. Must be called after any of the calls above, and at
+  // deadline().
   Effects take_effects(const View& view);
   Instant deadline() const;
 
@@ -74,7 +77,7 @@ class Registry {
   void on(const ClientGone& gone, const View& view);
   void on(const ProbeResult& result, const View& view);
   void on(const TokenKeys& input, const View&) { access_.set_keys(input.keys); }
-  // If the outbox is full, the next check makes the command again.
+  // Proposes a command of the registry itself. If the outbox is full, the next periodic check generates it again.
   void propose_own(const Command& command, bool is_check = false) {
     (void)ephemeral_.add(command, std::nullopt, is_check);
   }
@@ -94,18 +97,17 @@ class Registry {
   std::uint64_t last_batch_ = 0;
   Watchers subscribers_;
   Watchers listeners_;
-  std::map<ClientId, std::string>
-      registrants_;                         // the open connections that have asked for a registration, and their users
-  std::map<ClientId, Instant> kept_until_;  // those that this node has sent away
-  bool has_hidden_absence_ = false;         // a listener has a value that this node, without a leader, lacked
+  std::map<ClientId, std::string> registrants_;  // the user of each open connection that has requested a registration
+  std::map<ClientId, Instant> kept_until_;  // clients that this node disconnected, and when their grace period ends
+  bool has_hidden_absence_ = false;  // a listener was not told that its value is absent, because there was no leader
   bool wants_renewal_ = false;
   WallMillis renew_after_ms_ = 0;
-  std::uint64_t renewal_batch_ = 0;  // the last one that was proposed
+  std::uint64_t renewal_batch_ = 0;  // number of the last proposed batch that renews the lists
   BeatReports reports_;
   Expiry expiry_;
   Probes probes_;
   Instant check_at_ = 0;
-  ListPtr broker_list_;  // null until it is asked for
+  ListPtr broker_list_;  // the instances of broker_service(); null until first requested
   Effects effects_;
 };
 

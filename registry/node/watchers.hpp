@@ -1,4 +1,5 @@
-// The clients of this node that subscribe to services, or those that listen to values.
+// Tracks which clients of this node watch which names. Used both for service subscribers and for configuration
+// listeners.
 #pragma once
 
 #include <cstddef>
@@ -17,20 +18,20 @@ class Watchers {
   static constexpr std::size_t kPerClientMax = 10'000;
   static constexpr std::size_t kPerUserMax = 300'000;
   static constexpr std::size_t kTotalMax = 500'000;
-  // The user of each client.
+  // Maps each client to its user.
   using Clients = std::map<ClientId, std::string>;
 
-  // An error changes nothing.
+  // Adds a watcher. On an error, nothing changes.
   MaybeError add(const Name& name, ClientId client, const std::string& user);
   void remove(const Name& name, ClientId client);
   void remove(ClientId client);
   bool has(const Name& name) const { return by_name_.contains(name); }
   std::size_t size() const { return size_; }
 
-  // Changes of a name are gathered until take_due() returns it.
+  // Marks the name as changed. Repeated changes are coalesced until take_due() reports the name.
   void on_changed(const Name& name);
   void on_all_changed();
-  // Calls push(name, clients) for each changed name whose pause is over. It returns the length of the next pause in ms.
+  // Calls push(name, clients) for each changed name whose pause has ended. `push` returns the name's next pause in ms.
   template <class Push>
   void take_due(Instant now, Push&& push);
   Instant deadline() const { return due_.empty() ? kNever : due_.begin()->first; }
@@ -44,9 +45,9 @@ class Watchers {
   void uncount(const std::string& user);
 
   std::map<Name, Watched> by_name_;
-  std::map<ClientId, std::set<const Name*>> by_client_;  // keys of by_name_
-  std::set<std::pair<Instant, Name>> due_;               // by the end of their pause
-  std::map<std::string, std::size_t> size_by_user_;      // none is zero
+  std::map<ClientId, std::set<const Name*>> by_client_;  // pointers to the keys of by_name_
+  std::set<std::pair<Instant, Name>> due_;               // changed names, ordered by the end of their pause
+  std::map<std::string, std::size_t> size_by_user_;      // number of watches per user; never zero
   std::size_t size_ = 0;
 };
 

@@ -1,4 +1,4 @@
-// Gives records their ids, counts their size, and collects what commands have changed.
+// Assigns ids to records, tracks their size, and collects the changes that commands make.
 #pragma once
 
 #include <cstdint>
@@ -15,18 +15,18 @@
 
 namespace warren::registry {
 
-// A change for the event exchange.
+// A change to publish to the event exchange.
 struct Event {
-  std::string_view key;  // "config.set"
+  std::string_view key;  // the routing key, such as "config.set"
   Name name;
-  std::optional<Address> address = {};  // of an instance
-  std::string user = {};                // of a value; empty: an operator or the broker
+  std::optional<Address> address = {};  // set if the event is about an instance
+  std::string user = {};                // who changed the value; empty: an operator or the broker
 };
 
 struct Changes {
   std::vector<broker::DefinitionWrite> writes;
-  std::set<Name> services;  // their lists may have changed
-  std::set<Name> values;    // their content has
+  std::set<Name> services;  // services whose instance lists may have changed
+  std::set<Name> values;    // values whose content has changed
   std::vector<Event> events;
   bool renews_lists = false;
 };
@@ -35,7 +35,7 @@ struct Counters {
   static constexpr RecordId id = 0;
   static constexpr RegistryRecordTag kTag = RegistryRecordTag::counters;
   RecordId last_id = 0;
-  WallMillis time_ms = 0;  // of the last batch; grows with each, whatever the clocks say
+  WallMillis time_ms = 0;  // time of the last batch; increases with every batch, even if clocks go back
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -47,7 +47,7 @@ struct Counters {
 // The key of a record in the catalog's table.
 std::string record_key(RecordId id);
 
-// The tag, followed by the fields.
+// Encodes a record as its tag followed by its fields.
 template <class Record>
 std::string encode_record(const Record& record) {
   std::string bytes(1, static_cast<char>(Record::kTag));
@@ -56,7 +56,7 @@ std::string encode_record(const Record& record) {
   return bytes;
 }
 
-// These approximate the size in a snapshot.
+// These functions estimate a record's size in a snapshot.
 std::uint64_t size_of(const Registration& registration);
 std::uint64_t size_of(const Override& values);
 std::uint64_t size_of(const ServiceSettings& settings);
@@ -65,7 +65,7 @@ std::uint64_t size_of(const HistoryEntry& entry);
 
 // The part of the registry's limits that one vhost uses.
 struct VhostUsage {
-  std::uint64_t bytes = 0;  // of all records but the history
+  std::uint64_t bytes = 0;  // size of all records except the history
   std::uint64_t value_bytes = 0;
   std::uint64_t values = 0;
   std::uint64_t instances = 0;
@@ -73,31 +73,33 @@ struct VhostUsage {
 
 struct RecordWriter {
   Counters counters;
-  Limits limits;                                                  // of the batch that is applied
-  std::uint64_t bytes = 0;                                        // of all records but the history
-  std::map<std::string, VhostUsage, std::less<>> usage_by_vhost;  // has the vhosts with records; their bytes add up
-  bool has_several_vhosts = false;                                // in the catalog, when the batch is applied
+  Limits limits;            // the limits of the batch being applied
+  std::uint64_t bytes = 0;  // size of all records except the history
+  // Only vhosts with records; their bytes add up to `bytes`.
+  std::map<std::string, VhostUsage, std::less<>> usage_by_vhost;
+  bool has_several_vhosts = false;  // whether the catalog contains several vhosts when the batch is applied
   Changes changes;
-  std::size_t ended_instances = 0;  // by EndConnection, in this batch
+  std::size_t ended_instances = 0;  // instances that EndConnection has removed in this batch
 
-  // Gives a new record its id, and stores it.
+  // Adds a write of the record to `changes`, after assigning an id if the record is new.
   template <class Record>
   void write(Record& record) {
     if (record.id == 0) record.id = ++counters.last_id;
     changes.writes.push_back({record_key(record.id), encode_record(record), false});
   }
   void erase(RecordId id) { changes.writes.push_back({record_key(id), {}, true}); }
-  // Count a record that is inserted or removed.
+  // Update the usage when a record is inserted or removed.
   void add_usage(const Name& name, const VhostUsage& added);
   void remove_usage(const Name& name, const VhostUsage& removed);
   VhostUsage usage_of(const Name& name) const;
-  // Checks a limit, and the vhost's fair share of it. `own` and `total` include the change.
+  // Checks a limit, and the vhost's fair share of it. `own` is the vhost's usage and `total` that of all vhosts, both
+  // including the change.
   MaybeError check_limit(std::string_view setting, std::uint64_t own, std::uint64_t total, std::uint64_t limit) const;
-  // A change that does not grow the store is always allowed.
+  // Checks the registry's size limit. A change that does not grow the store is always allowed.
   MaybeError check_room(const Name& name, std::uint64_t added_bytes, std::uint64_t freed_bytes) const;
 };
 
-// For the limit with this name in the settings.
+// Build the errors for exceeding the limit named `setting`, or a vhost's fair share of it.
 Error limit_error(std::string_view setting, std::uint64_t limit);
 Error share_error(std::string_view setting, std::uint64_t limit);
 

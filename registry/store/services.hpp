@@ -11,23 +11,23 @@
 
 namespace warren::registry {
 
-// The connection of a registration, or else its address.
+// Identifies a registration within its service: by its connection or, if it has none, by its address.
 using Registrant = std::pair<Connection, Address>;
 
 // The registrations of one address.
 struct ListedAddress {
   std::map<RecordId, std::shared_ptr<const Instance>> registered;  // not empty
-  std::shared_ptr<const Instance> listed;                          // the latest, with its override
+  std::shared_ptr<const Instance> listed;  // the most recently registered instance, with its override applied
 };
 
-// Exists while any of its parts does.
+// A service's entry exists as long as it contains settings, registrations or overrides.
 struct Service {
   std::optional<ServiceSettings> settings;
-  std::map<Registrant, RegistrationPtr> registrations;  // all are persistent, or none is
+  std::map<Registrant, RegistrationPtr> registrations;  // either all are persistent, or none is
   std::map<Address, Override> overrides;
   std::map<Address, ListedAddress> addresses;
-  std::uint64_t list_bytes = 0;  // about the JSON of all registrations
-  mutable ListPtr list;          // null: not built since the last change
+  std::uint64_t list_bytes = 0;  // approximate JSON size of all registrations
+  mutable ListPtr list;          // cached; null if not built since the last change
 
   bool exists() const { return settings || !registrations.empty(); }
   ServiceKind kind() const;
@@ -35,7 +35,7 @@ struct Service {
 
 class Services {
  public:
-  // Clients take no message of more than 10 MiB.
+  // The size limit of one service's instance list, because clients reject messages above 10 MiB.
   static constexpr std::uint64_t kListBytesMax = 8 << 20;
 
   // ---- commands; an error changes nothing ----
@@ -51,7 +51,7 @@ class Services {
   void drop_vhost(const std::string& vhost, RecordWriter& writer);
   void renew_lists(RecordWriter& writer);
 
-  // ---- stored records; none may replace another ----
+  // ---- loading stored records; a record must not replace an existing one ----
 
   void insert(Registration registration, RecordWriter& writer);
   void insert(Override values, RecordWriter& writer);
@@ -60,12 +60,12 @@ class Services {
   // ---- queries ----
 
   const std::map<Name, Service>& all() const { return services_; }
-  // Never null. `time_ms`: of the store.
+  // Returns the service's instance list, never null. `time_ms`: the store's current time.
   ListPtr list(const Name& service, WallMillis time_ms) const;
-  // The registration of this address that belongs to no connection, or null.
+  // Returns the connectionless registration of this address, or null.
   const Registration* find(const Name& service, const Address& address) const;
   bool is_registered(const Name& service, const Address& address) const;
-  // The registrations with beats, or the persistent ones.
+  // Returns the registrations with this lifetime, which is `beats` or `persistent`.
   const std::map<RecordId, RegistrationPtr>& of_addresses(Lifetime lifetime) const {
     return lifetime == Lifetime::beats ? beating_ : persistent_;
   }
@@ -78,16 +78,16 @@ class Services {
   void remove(RegistrationPtr registration, RecordWriter& writer);
   void deregister(const RegistrationPtr& registration, RecordWriter& writer);
   void remove_override(const Name& service, const Address& address, RecordWriter& writer);
-  // Must follow every change of the service.
+  // Must be called after every change of the service.
   void on_changed(const Name& service, RecordWriter& writer);
 
   std::map<Name, Service> services_;
-  // Each registration is in one of these.
+  // Each registration is in exactly one of these three maps.
   std::map<std::pair<Connection, RecordId>, RegistrationPtr> connected_;
   std::map<RecordId, RegistrationPtr> beating_;
   std::map<RecordId, RegistrationPtr> persistent_;
   std::set<Name> overridden_;
-  std::uint64_t instance_count_ = 0;  // in all registrations
+  std::uint64_t instance_count_ = 0;  // total over all registrations
 };
 
 }  // namespace warren::registry
