@@ -28,8 +28,8 @@ void FailureDetector::step(const DetectorInput& input, Instant now, DetectorEffe
 }
 
 // The detector asks to be woken for every heartbeat. A longer pause means that this process was stalled and could not
-// receive messages, so the pause does not count as silence of the peers. Otherwise a node that was frozen for a second
-// would wake up and report all its peers as unreachable.
+// receive messages, so the pause is not counted against the peers. Otherwise a node that was frozen for a second would
+// wake up and report all its peers as unreachable.
 void FailureDetector::discount_own_stall() {
   const Instant stalled_ms = now_ - last_step_at_ - settings_.heartbeat_ms;
   if (stalled_ms <= settings_.heartbeat_ms) return;

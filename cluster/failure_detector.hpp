@@ -22,7 +22,7 @@ struct DetectorSettings {
   Instant heartbeat_ms = 100;
   Instant down_after_ms = 1000;  // a peer is unreachable after this time without a message
 
-  // A peer is *silent* after this time without a message. It is not unreachable yet, but it no longer counts as
+  // A peer is *unresponsive* after this time without a message. It is not unreachable yet, but it no longer counts as
   // evidence that a connection works.
   Instant unresponsive_after_ms() const { return 3 * heartbeat_ms; }
   // How long a node must have sent nothing before an irreversible decision about it is made, even if its port refuses
@@ -98,7 +98,7 @@ class FailureDetector {
   std::vector<NodeId> peers() const;
   // The peers that are not unreachable yet, but have sent nothing recently, or nothing since this process started.
   std::vector<NodeId> unresponsive_peers() const;
-  // Whether nothing has arrived from this peer after that time.
+  // Whether nothing has arrived from the peer after `time`.
   bool is_unresponsive_since(NodeId node, Instant time) const;
   // Whether a majority of all members reports the node as unreachable (if `down` is true) or as reachable (if false).
   bool majority_reports(NodeId node, bool down) const;

@@ -7,7 +7,7 @@
 namespace warren::cluster {
 
 struct PeerError {
-  // The causes on which a node or warrenctl acts.
+  // The causes that a node or warrenctl handles specially.
   enum class Kind : std::uint8_t {
     other,
     tls_required,    // only one side uses TLS

@@ -156,7 +156,7 @@ PeerError rejection_of(PeerError::Kind kind);
 // know each other's version. Instead, the protocol fixes the text of each kind.
 PeerError decode_rejection(std::string_view payload);
 
-// Ends a text that rests on the words of a peer that has not proven the cluster secret.
+// A suffix for messages that quote a peer which has not proven that it knows the cluster secret.
 inline constexpr std::string_view kUnverified = " (unverified)";
 
 // Text received from a peer, shortened and without control characters, for log lines.

@@ -279,8 +279,8 @@ std::optional<std::uint32_t> Replicator::on_chunk_loaded(const broker::ChunkRequ
     if (chunks != nullptr && chunks->find_holding(load.priority, one.position) &&
         progress->missing.contains(one.position))
       progress->collected.push_back(one);
-  // The index lists these messages but the read did not return them, so they are corrupt. They are given up, or the
-  // catch-up would read the same chunk for ever.
+  // The index lists these messages but the read did not return them, so they are corrupt. They are skipped, or the
+  // catch-up would read the same chunk forever.
   std::vector<PositionRange> lost;
   const Position last = chunks == nullptr ? 0 : last_position_of(*chunks, load);
   for (Position position = load.first; position <= last; ++position) {

@@ -22,8 +22,8 @@ void Election::on_peer_changed(NodeId node) {
 Election::Outcome Election::step(const Candidacy& candidacy, Instant now, ElectionEffects effects) {
   const broker::QueueDefinition& queue = candidacy.queue;
   deadline_ = kNever;
-  // After a forced recovery the other members may follow another generation, whose stamps cannot be compared with those
-  // of this one.
+  // After a forced recovery the other members may follow another generation, whose versions cannot be compared with
+  // those of this one.
   if (queue.has_members() && broker::are_members_suspended(candidacy.catalog)) return Outcome::open;
 
   if (winner_) {

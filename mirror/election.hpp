@@ -1,4 +1,4 @@
-// Runs the election of a queue's new owner: asks the other replicas for their stamps, and proposes what
+// Runs the election of a queue's new owner: asks the other replicas for their versions, and proposes what
 // decide_election() concludes from the answers (election_rules.hpp).
 #pragma once
 
@@ -54,7 +54,7 @@ class Election {
   // Call when messages to or from `node` were lost, or the node may have restarted. Its answer is discarded and
   // requested again, because a replica is no longer verified after a restart.
   void on_peer_changed(NodeId node);
-  // Requests the stamps of the other replicas, and decides the election if possible. Must be called after every input
+  // Requests the versions of the other replicas, and decides the election if possible. Must be called after every input
   // and every change of the queue's definition.
   Outcome step(const Candidacy& candidacy, Instant now, ElectionEffects effects);
   // The time at which step() must be called even if no input arrives.

@@ -59,8 +59,8 @@ std::vector<NodeId> absent_nodes(const broker::Catalog& catalog, NodeId self) {
   return nodes;
 }
 
-// The other nodes whose copies count. With members, these are the members: no confirm has relied on a joining node. For
-// a classic queue, any reachable node may have been a mirror.
+// The other nodes whose replicas count. With members, these are the members: no confirm has relied on a joining node.
+// For a classic queue, any reachable node may have been a mirror.
 std::vector<NodeId> voters_of(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
   std::vector<NodeId> nodes = queue.mirrors;
   std::erase_if(nodes, [&](NodeId node) { return contains(queue.group->joining, node); });
@@ -72,7 +72,7 @@ std::vector<NodeId> voters_of(const broker::Catalog& catalog, const broker::Queu
   return nodes;
 }
 
-// The nodes with a copy of a queue with members that have no vote. No confirm has relied on them as members, but they
+// The non-voting nodes that hold a replica of a queue with members. No confirm has relied on them as members, but they
 // may have been in sync before a conversion.
 std::vector<NodeId> non_members_of(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
   std::vector<NodeId> nodes;
@@ -83,7 +83,7 @@ std::vector<NodeId> non_members_of(const broker::Catalog& catalog, const broker:
   return nodes;
 }
 
-// The unmerged copies that the winner can merge now. A stream appends their messages later, while it serves.
+// The unmerged replicas that the winner can merge now. A stream appends their messages later, while it serves.
 std::vector<NodeId> mergeable_nodes(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
   std::vector<NodeId> nodes;
   if (queue.type == broker::QueueType::stream) return nodes;
@@ -92,8 +92,8 @@ std::vector<NodeId> mergeable_nodes(const broker::Catalog& catalog, const broker
   return nodes;
 }
 
-// Rule 2. An undamaged copy normally beats every damaged one. But if a whole majority is damaged or gone, no intact
-// copy need have the last messages, and the most recent copy is the best guess.
+// Rule 2. An undamaged replica normally beats every damaged one. But if a whole majority is damaged or gone, the intact
+// replicas may lack the last messages, and the most recent replica is the best guess.
 NodeId node_of_best_replica(const broker::QueueDefinition& queue, const std::vector<Replica>& replicas) {
   const auto damaged = std::ranges::count_if(replicas, [](const Replica& one) { return is_damaged(one.state); });
   const bool is_beyond_repair =
@@ -123,7 +123,7 @@ void list_replicas_ahead(const std::vector<Replica>& replicas, ElectionWin& win)
     if (!is_damaged(own) && replica.state.replica.version > own.replica.version) win.unmerged.push_back(replica.node);
 }
 
-// Lists the copies that may have messages which the winner by rule 2 lacks.
+// Lists the replicas that may have messages which the winner by rule 2 lacks.
 void list_unmerged_replicas(const Tally& tally, ElectionWin& win) {
   const Candidacy& candidacy = tally.candidacy;
   // Damage can also take the offsets of a stream's messages. A merge has no place for those, so they are appended
@@ -144,7 +144,7 @@ ElectionDecision decide_among_members(const Tally& tally) {
     return static_cast<std::size_t>(std::ranges::count_if(replicas, wanted)) >= broker::majority_of(candidacy.queue);
   };
   // Rule 1. The majority that has confirmed a batch shares a member with this majority. That member is verified, so its
-  // stamp covers the batch, and the stamp of `replica` is at least as high.
+  // version covers the batch, and the version of `replica` is at least as high.
   const auto has_everything = [&](const Replica& replica) {
     return !is_damaged(replica.state) && is_majority([&](const Replica& other) {
       return is_verified(other.state) && other.state.replica.version <= replica.state.replica.version;
@@ -152,7 +152,7 @@ ElectionDecision decide_among_members(const Tally& tally) {
   };
   if (has_everything(replicas.front())) return ElectionWin{};
 
-  // Rule 1, for another member. A healthy one is preferred: an unhealthy one often has the highest stamp, because it
+  // Rule 1, for another member. A healthy one is preferred: an unhealthy one often has the highest version, because it
   // was the last owner, and would have to give the queue away again.
   const Replica* proven = nullptr;
   for (const Replica& replica : replicas)
@@ -169,8 +169,8 @@ ElectionDecision decide_among_members(const Tally& tally) {
 
   ElectionWin win;
   // Rule 1 does not apply, and rule 2 needs all answers. The candidate waits for the missing ones, and then lets a
-  // majority of undamaged copies decide. The wait is short if none of that majority can have lost its last writes in a
-  // crash.
+  // majority of undamaged replicas decide. The wait is short if none of that majority can have lost its last writes in
+  // a crash.
   if (!unresponsive.empty()) {
     const auto has_last_writes = [](const Replica& one) {
       return is_verified(one.state) || (!is_damaged(one.state) && one.state.has_stopped_in_order);
@@ -204,15 +204,16 @@ ElectionDecision decide_among_mirrors(const Tally& tally) {
 
   const broker::PositionSet positions = has_damage ? candidacy.messages.positions() : broker::PositionSet();
   const Position last = positions.empty() ? 0 : positions.ranges().back().last;
-  // Damage leaves holes in a copy whose stamp may still be the highest, so stamps cannot choose its replacement. A
-  // mirror that has followed beyond the last message here has had all that this copy has.
-  // A mirror that has restarted during a catch-up has later messages than its stamp covers, but not all before them.
+  // Damage leaves holes in a replica whose version may still be the highest, so versions cannot identify its
+  // replacement. A mirror that has replicated beyond the last local message has received everything that this replica
+  // holds. A mirror that has restarted during a catch-up holds later messages than its version covers, but not all the
+  // earlier ones.
   const auto has_last_message = [&](const Replica& replica) {
     return last < replica.state.known_end &&
            (is_verified(replica.state) || replica.state.replica.version >= own.state.replica.version);
   };
-  // An in-sync mirror lacks only unconfirmed messages. Any other mirror may lack recent confirmed ones that this copy
-  // still has, and those must not be given up to get older ones back. In doubt, the candidate wins and merges.
+  // An in-sync mirror lacks only unconfirmed messages. Any other mirror may lack recent confirmed ones that this
+  // replica still has, and those must not be sacrificed to recover older ones. In doubt, the candidate wins and merges.
   const StoredInSync* stored = candidacy.last_in_sync;
   const auto was_in_sync = [&](const Replica& replica) {
     return stored != nullptr && contains(stored->nodes, replica.node) &&
@@ -226,15 +227,15 @@ ElectionDecision decide_among_mirrors(const Tally& tally) {
     if (is_better && !is_damaged(replica.state) && (best == nullptr || version > best->state.replica.version))
       best = &replica;
   }
-  // A node that is still away may have a later copy than all these. A damaged owner waits long for it, unless a copy
-  // here is known to be a full replacement.
+  // A node that is still away may have a more recent replica than all these. A damaged owner waits a long time for it,
+  // unless one of these replicas is known to be a full replacement.
   const bool lacks_replacement = has_damage && best == nullptr;
   const std::vector<NodeId> absent = absent_nodes(candidacy.catalog, own.node);
   const std::vector<NodeId> awaited = lacks_replacement ? absent : std::vector<NodeId>();
   const Instant until = end_of_wait(tally, absent, lacks_replacement ? kLongElectionWait_ms : kShortElectionWait_ms);
   if (tally.now < until) return ElectionWait{until, tally.unresponsive, awaited};
-  // Damage may have taken messages that only an absent node still has. If the catalog cannot protect that copy yet, the
-  // wait ends only with the return or the removal of the node.
+  // Damage may have taken messages that only an absent node still has. If the catalog cannot protect that replica yet,
+  // the wait ends only with the return or the removal of the node.
   const bool may_need_absent = has_damage && (best == nullptr || !was_in_sync(*best));
   if (may_need_absent && !absent.empty() && candidacy.catalog.feature_level() < kRetainedReplicas.level)
     return ElectionWait{kNever, tally.unresponsive, awaited};
@@ -245,7 +246,7 @@ ElectionDecision decide_among_mirrors(const Tally& tally) {
       win.unmerged.push_back(node.id);
   });
   list_replicas_ahead(replicas, win);
-  // A verified successor would hold no election, and so would not list the absent copies.
+  // A verified successor would hold no election, and so would not list the absent replicas.
   if (best == nullptr || (may_need_absent && !win.unmerged.empty())) return win;
   return Concession{best->node};
 }
@@ -254,15 +255,15 @@ ElectionDecision decide_among_mirrors(const Tally& tally) {
 std::vector<Replica> other_replicas(const Tally& tally) {
   std::vector<Replica> replicas(tally.replicas.begin() + 1, tally.replicas.end());
   std::erase_if(replicas, [&](const Replica& replica) {
-    // A copy keeps its messages if damage has taken its stamp, or if the stamp is from a discarded generation. A node
-    // without a copy reports no end.
+    // A replica keeps its messages if damage has taken its version, or if the version is from a discarded generation. A
+    // node without a replica reports no end.
     return replica.state.replica == broker::kDroppedReplica && replica.state.known_end == 0;
   });
   return replicas;
 }
 
-// Returns the undamaged replica with the highest stamp, or null. Below its known_end, that replica lacks only messages
-// that were removed.
+// Returns the undamaged replica with the highest version, or null. Below its known_end, that replica lacks only
+// messages that were removed.
 const Replica* find_best_intact(const std::vector<Replica>& replicas) {
   const Replica* best = nullptr;
   for (const Replica& replica : replicas)
@@ -309,7 +310,7 @@ bool needs_election(const broker::Catalog& catalog, const broker::QueueDefinitio
   if (!mergeable_nodes(catalog, queue).empty()) return true;
   if (queue.has_members())
     return broker::seats_of(queue) > 1 || (trust != Trust::verified && !non_members_of(catalog, queue).empty());
-  // A verified copy of a classic queue has not been through a restart since it caught up, and so has lost nothing.
+  // A verified replica of a classic queue has not restarted since it caught up, and so has lost nothing.
   if (trust == Trust::verified || !queue.survives_restart()) return false;
   return !queue.mirrors.empty() || !queue.retained->empty() ||
          (catalog.node_count() > 1 && catalog.has_mirror_policy(queue.ref.id));
@@ -325,7 +326,7 @@ ElectionDecision decide_election(const Candidacy& candidacy, const VersionAnswer
     else
       tally.unresponsive.push_back(node);
   }
-  // No owner has served in this epoch or a later one yet. So such a stamp comes from a discarded generation, and says
+  // No owner has served in this epoch or a later one yet. So such a version comes from a discarded generation, and says
   // nothing about the messages of this one.
   for (Replica& one : tally.replicas)
     if (one.state.replica.version.epoch >= queue.ref.epoch) one.state.replica = broker::kDroppedReplica;

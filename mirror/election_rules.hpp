@@ -3,12 +3,12 @@
 // protocol with examples, and `tests/model` checks it. This is the view change of Viewstamped Replication: the
 // controller chooses the view, and a replica answers only once it ignores the former owner.
 //
-// In a queue with members (such as a quorum queue), every confirmed batch is stored on a majority. A replica's *stamp*
-// is the epoch and index of its last batch, and a replica is *verified* if it has caught up since its process started.
-// So an undamaged replica holds all confirmed batches if
+// In a queue with members (such as a quorum queue), every confirmed batch is stored on a majority. A replica's
+// *version* is the epoch and index of its last batch, and a replica is *verified* if it has caught up since its process
+// started. So an undamaged replica holds all confirmed batches if
 //
-//   1. a majority of the members is verified and has no higher stamp, or
-//   2. all members have answered, and no undamaged replica has a higher stamp.
+//   1. a majority of the members is verified and has no higher version, or
+//   2. all members have answered, and no undamaged replica has a higher version.
 //
 // An absent member must not block the queue forever, so after a timeout a majority of undamaged replicas decides. The
 // winner then lists the absent replicas as unmerged (retained_replicas.hpp).
@@ -76,7 +76,7 @@ struct Candidacy {
   Instant member_wait_ms = broker::timeouts::kDefaultMemberWait_ms;
 };
 
-// The answers to the candidate's StampRequests, by node.
+// The answers to the candidate's VersionRequests, by node.
 using VersionAnswers = std::map<NodeId, VersionResponse>;
 
 // The election is still open.

@@ -132,7 +132,7 @@ class Merge {
   std::vector<broker::PositionRange> missing_;   // missing positions that are not in a batch yet; descending
   std::uint64_t merged_count_ = 0;
 
-  // ---- the present batch ----
+  // ---- the current batch ----
   broker::PositionSet batch_;                        // the missing positions that this batch fetches
   broker::PositionSet wanted_;                       // batch_, plus the messages of the chunks that must be replaced
   std::map<Position, broker::QueuedMessage> found_;  // the messages of wanted_ that have arrived

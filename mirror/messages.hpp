@@ -11,7 +11,7 @@
 //
 // Before that, a new owner may have to compare its replica with the other replicas (election.hpp):
 //
-//   VersionRequest        ->
+//   VersionRequest      ->
 //                       <-     VersionResponse
 //
 // Any replica asks the others for the messages of a chunk that it cannot read (shard/storage/chunk_repairs.hpp):
@@ -28,9 +28,9 @@
 //   DigestRequest       ->                        asks for digests of the messages in a range of positions
 //                       <-     DigestResponse
 //
-// Messages between two shards keep their order, but some are lost when a connection is reset. Replication then starts
-// again from the top, under a new replication id. Batches, positions and acks carry that id, so a late one from the
-// former attempt is not taken for one of the present attempt.
+// Messages between two shards keep their order, but some are lost when a connection is reset. Replication then restarts
+// under a new replication id. Batches, positions and acks carry that id, so a late one from an earlier attempt is not
+// mistaken for part of the current one.
 #pragma once
 
 #include <cstdint>
@@ -44,8 +44,8 @@
 
 namespace warren::mirror {
 
-// Names one unbroken sequence of batches from an owner to one mirror. The owner's shard assigns it, and uses none twice
-// while its process runs. 0: none.
+// Identifies one unbroken sequence of batches from an owner to one mirror. The owner's shard assigns it, and never
+// reuses one while its process runs. 0: none.
 using ReplicationId = std::uint64_t;
 
 struct StartReplication {
@@ -64,7 +64,7 @@ struct ReplicationBatch {
   // is promoted before it is in sync, this many are counted as lost.
   std::uint64_t missing = 0;
   // The index of the owner's last batch of changes (see MirrorProgress). A mirror that has caught up stores it in its
-  // stamp, which tells an election how recent the mirror is.
+  // version, which tells an election how recent the mirror is.
   std::uint64_t index = 0;
 };
 
@@ -120,7 +120,7 @@ struct RepairResponse {
   broker::PeerRecordsRef records;
 };
 
-// Names one verification; unique while the owner's process runs.
+// Identifies one verification; unique while the owner's process runs.
 using VerificationId = std::uint64_t;
 
 struct PositionsRequest {
@@ -129,7 +129,7 @@ struct PositionsRequest {
   std::uint64_t last_batch = 0;  // the last batch sent before this request
 };
 
-// Sent in parts of at most kRangesPerPart ranges.
+// The mirror's answer to a PositionsRequest, sent in parts of at most kRangesPerPart ranges.
 struct PositionsResponse {
   VerificationId verification_id = 0;
   bool comparable = true;  // false: the mirror is not exactly at the requested batch
@@ -143,8 +143,8 @@ struct DigestRequest {
   Position last = 0;
 };
 
-// The digest of a message that a replica lists, but cannot read from its disk. A 0.5.0 owner reports it as a
-// difference.
+// The digest of a message that a replica lists, but cannot read from its disk. An owner that runs version 0.5.0 reports
+// it as a difference.
 inline constexpr std::uint64_t kUnreadableDigest = 0;
 
 // The hash of the message at one position. Messages with equal content have equal digests.

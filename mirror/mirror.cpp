@@ -159,13 +159,13 @@ void Mirror::on(const ReplicationBatch& batch, const Now& now, MirrorEffects& ef
   if (batch.completes) drop_stale([](const ChunkStart&) { return true; }, now, effects);
   flush(effects);
   if (has_caught_up_) advance_version(batch, effects);
-  // A batch without persistent messages needs no sync of its own.
+  // A batch without persistent messages needs no fsync of its own.
   unacked_batches_.push_back({received_batch_, wrote_wal_ ? effects.next_write : positions_write_});
 }
 
-// The stamp is in the same WAL write as the batch, and so is durable when the batch is acknowledged. The stamp that
-// completes a catch-up needs a sync even if no message came with it: the owner may confirm inherited messages once a
-// majority has a stamp of its epoch, and the next election must find that stamp.
+// The version is in the same WAL write as the batch, and so is durable when the batch is acknowledged. The version that
+// completes a catch-up needs an fsync even if no message came with it: the owner may confirm inherited messages once a
+// majority has a version of its epoch, and the next election must find that version.
 void Mirror::advance_version(const ReplicationBatch& batch, MirrorEffects& effects) {
   replica_ = {{ref_.epoch, batch.index}, broker::Trust::verified};
   known_end_before_catch_up_.reset();
@@ -176,11 +176,11 @@ void Mirror::advance_version(const ReplicationBatch& batch, MirrorEffects& effec
 void Mirror::mark_damaged(broker::WalRecordWriter& wal) {
   replica_.trust = broker::Trust::damaged;
   if (durable_) wal.version(ref_.id, replica_);
-  // Only a new catch-up may make the copy verified again, not the next batch of the present replication.
+  // Only a new catch-up may make the replica verified again, not the next batch of the current replication.
   set_epoch(ref_);
 }
 
-// Only the epoch of the stamp is known to be complete up to its last message. Positions of later epochs come from an
+// Only the epoch of the version is known to be complete up to its last message. Positions of later epochs come from an
 // unfinished catch-up or a lost election, and prove nothing. Nor do those that a catch-up within the epoch has brought:
 // new messages overtake the missing ones.
 Position Mirror::known_end() const {
@@ -291,7 +291,7 @@ bool Mirror::enqueue(const broker::WalRecord& record, const Now& now, MirrorEffe
   if (!durable_ || !message->traits().persistent) return true;
   if (is_timed) storage().record_arrival(ref_.id, arrivals_.last(), effects.wal);
   const WallMs deadline = to_wall(entry->second.deadline, stored_time(now));
-  // If this copy forgets the message, its stamp is void, and an election prefers the owner's.
+  // If this replica loses the message, its version is void, and an election prefers the owner's replica.
   constexpr broker::WalBypass kBypass = broker::WalBypass::in_backlog_or_if_long;
   if (!gets_new_positions_)
     effects.wal.enqueue(ref_.id, position, entry->second.message, deadline);

@@ -57,7 +57,7 @@ struct MirrorEffects {
 //   they replace it.
 class Mirror final : public broker::QueueMessages {
  public:
-  // `levels`: priority levels of the queue. `durable`: the queue and its persistent messages survive a restart.
+  // `levels`: the queue's number of priorities. `durable`: the queue and its persistent messages survive a restart.
   // `is_first_replica`: the WAL has no records of the queue.
   Mirror(QueueRef ref, std::size_t levels, bool durable, bool is_first_replica = false)
       : QueueMessages(ref), levels_(levels), durable_(durable), gets_new_positions_(is_first_replica) {}
@@ -84,14 +84,14 @@ class Mirror final : public broker::QueueMessages {
   void ack(std::uint64_t durable_write, std::vector<ReplicationMessage>& replies);
   // Whether some batch is not acknowledged as durable yet, usually because it waits for a WAL fsync.
   bool has_pending_acks() const { return !unacked_batches_.empty(); }
-  // Whether the last batch of the present catch-up has arrived.
+  // Whether the last batch of the current catch-up has arrived.
   bool has_caught_up() const { return has_caught_up_; }
   // Whether an owner has started replication in this epoch, and no gap has ended it.
   bool is_replicating() const { return replication_id_ != 0; }
 
-  // What this replica reports in an election: its stamp, and whether it is verified, unverified or damaged.
+  // What this replica reports in an election: its version, and whether it is verified, unverified or damaged.
   const broker::ReplicaState& replica() const { return replica_; }
-  // Records that this replica may lack messages that its stamp covers. The mark stays until a new catch-up completes.
+  // Records that this replica may lack messages that its version covers. The mark stays until a new catch-up completes.
   void mark_damaged(broker::WalRecordWriter& wal);
   // The position below which this replica has received every confirmed message. Reported in VersionResponse.
   Position known_end() const;
@@ -189,8 +189,9 @@ class Mirror final : public broker::QueueMessages {
   // 59): otherwise the WAL could contain an earlier removal of the same position, which recovery would apply to the
   // chunk.
   bool gets_new_positions_;
-  // This replica's stamp and trust. The stamp does not advance during a catch-up, because only a complete replica may
-  // claim the owner's batches. The stamp on disk may be lower: batches without persistent messages do not update it.
+  // This replica's version and trust. The version does not advance during a catch-up, because only a complete replica
+  // may claim the owner's batches. The version on disk may be lower: batches without persistent messages do not update
+  // it.
   broker::ReplicaState replica_;
   bool has_started_ = false;                      // an owner has started replication at least once
   bool has_caught_up_ = false;                    // the catch-up of the current replication id is complete

@@ -64,9 +64,9 @@ void MirrorHost::on_replication(NodeId from, const ReplicationMessage& message, 
                                 MirrorHostEffects effects, const broker::PositionSet& reserved) {
   LocalMirror* hosted = find_local(message.queue.id);
   if (hosted == nullptr) {
-    // The candidate for a classic queue asks every node, and would wait 30 s for one that stays silent.
+    // The candidate for a classic queue asks every node, and would wait 30 s for one that does not answer.
     const broker::QueueDefinition* queue = catalog_.queue(message.queue.id);
-    // An unmerged copy of any queue is asked until it answers, also if damage has left nothing of it.
+    // An unmerged replica of any queue is asked until it answers, even if damage has left nothing of it.
     const bool is_awaited = queue != nullptr && (!queue->has_members() || !queue->retained->unmerged.empty());
     if (std::holds_alternative<VersionRequest>(message.content) && is_awaited)
       effects.outbound_replication.push_back({from, {message.queue, VersionResponse{broker::kDroppedReplica}}});

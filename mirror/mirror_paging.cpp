@@ -81,7 +81,7 @@ broker::QueueMeta Mirror::meta() const {
 
 void Mirror::drop(broker::WalRecordWriter& wal, std::vector<broker::ChunkKey>& erased_chunks,
                   const broker::PositionSet& reserved) {
-  // Without its messages the copy must not win an election by its old stamp.
+  // Without its messages the replica must not win an election by its old version.
   if (durable_ && replica_.version.epoch) wal.version(ref_.id, broker::kDroppedReplica);
   if (durable_) wal.removed_below(ref_.id, next_position_, reserved);
   messages_.clear();

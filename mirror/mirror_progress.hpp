@@ -1,5 +1,5 @@
-// The owner's knowledge of one mirror: how far it has come, and which messages it still lacks. The role of the mirrors
-// in a failover is explained in docs/internals/failover.md.
+// The owner's knowledge of one mirror: how far replication has progressed, and which messages it still lacks. The role
+// of the mirrors in a failover is explained in docs/internals/failover.md.
 #pragma once
 
 #include <algorithm>
@@ -61,7 +61,7 @@ class RateLimiter {
 // deliveries may leave.
 //
 // A batch has two numbers. Its *index* counts the owner's batches of changes in this epoch, and is the same for all
-// mirrors; confirms and stamps refer to it. Its *number* counts all batches that one mirror is sent under one
+// mirrors; confirms and versions refer to it. Its *number* counts all batches that one mirror is sent under one
 // replication id, from 1 and without gaps; acks refer to it. A batch of catch-up gets a number, but repeats the last
 // index. If replication starts at index 40:
 //
@@ -166,7 +166,7 @@ struct MirrorProgress {
     lagging_at = now + broker::timeouts::kMirrorLag_ms;
   }
 
-  // The number of the last batch that was sent under the present replication id.
+  // The number of the last batch that was sent under the current replication id.
   std::uint64_t last_sent() const { return last_batch; }
   // `last_index`: the index of the owner's last batch.
   void check_invariants(std::uint64_t last_index) const;

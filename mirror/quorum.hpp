@@ -56,7 +56,7 @@ class Quorum {
   void plan_change(Mirrors mirrors);
   bool is_changing() const { return change_.has_value(); }
   // Returns the planned membership change, once, as soon as a majority of the new members holds every confirmed batch.
-  // `confirmed_index`: the last batch with a confirm. Requires: that batch and the owner's stamp are on the owner's
+  // `confirmed_index`: the last batch with a confirm. Requires: that batch and the owner's version are on the owner's
   // disk.
   std::optional<broker::ChangeMembers> take_proposal(Mirrors mirrors, std::uint64_t confirmed_index);
 

@@ -29,8 +29,8 @@ broker::AddressedEvent to_rejection(broker::AddressedEvent addressed) {
   return addressed;
 }
 
-// Marks an event that leaves without the ack of a silent mirror. That mirror may be the owner by now: it may have
-// delivered the same message to another client, and still have the purged ones.
+// Marks an event that leaves without the ack of an unresponsive mirror. That mirror may be the owner by now: it may
+// have delivered the same message to another client, and still have the purged ones.
 broker::AddressedEvent to_uncertain(broker::AddressedEvent addressed) {
   if (auto* delivery = std::get_if<broker::Delivery>(&addressed.event)) delivery->redelivered = true;
   if (auto* reply = std::get_if<broker::GetReply>(&addressed.event); reply != nullptr && reply->message)
@@ -81,8 +81,8 @@ void Replicator::set_mirrors(const QueueDefinition& definition, bool may_catch_u
   const std::uint64_t before = std::exchange(mirrors_version_, definition.mirrors_version);
   const bool changed = before != definition.mirrors_version;
   // This object may have skipped versions of the definition. In between, a mirror may have been removed, have dropped
-  // its copy and have been added again, so its progress here may be wrong. This cannot have happened to a mirror that
-  // is in sync now: only the owner adds mirrors to the in-sync set.
+  // its replica and have been added again, so its progress here may be wrong. This cannot have happened to a mirror
+  // that is in sync now: only the owner adds mirrors to the in-sync set.
   const bool missed = definition.mirrors_version > before + 1;
   std::erase_if(mirrors_, [&](const MirrorProgress& one) { return !contains(definition.mirrors, one.node); });
   for (const NodeId node : definition.mirrors)
@@ -177,7 +177,7 @@ void Replicator::end_batch(const broker::QueueMessages& queue, std::uint64_t nex
   for (MirrorProgress& progress : mirrors_) progress.charge(effects.catch_up_budget);
 }
 
-// Merging the latest entries keeps the list short while the mirrors are silent, and only makes the result lower.
+// Merging the latest entries keeps the list short while the mirrors are unresponsive, and only makes the result lower.
 void Replicator::track_replicated_end(Position next_position) {
   if (batch_ends_.size() == kBatchEndsMax)
     batch_ends_.back() = {batch_index_, next_position};
@@ -214,9 +214,9 @@ void Replicator::update_members(Instant now, ReplicatorEffects& effects) {
   }
   const bool was_changing = quorum_.is_changing();
   quorum_.plan_change(mirrors_);
-  // A change that was given up needs no second majority any more.
+  // An abandoned change no longer needs a second majority.
   if (was_changing && !quorum_.is_changing()) release_acked(effects);
-  // The change counts the owner as a member that has everything, which is true only when its new stamp is on disk.
+  // The change counts the owner as a member that has everything, which is true only when its new version is on disk.
   if (awaits_version()) return;
   if (const auto change = quorum_.take_proposal(mirrors_, confirmed_index_)) effects.proposals.add(*change);
 }
@@ -377,8 +377,8 @@ void Replicator::release_acked(ReplicatorEffects& effects) {
 }
 
 // Confirms wait for a node that is stalled, and the controller has not removed its mirror; it may have no majority. Or
-// the queue has given up. No ack is in sight, so the publishes are rejected at once, and the events
-// that may leave without acks do so.
+// the queue's wait limit has expired. No ack is in sight, so the publishes are rejected at once, and the events that
+// may leave without acks do so.
 void Replicator::release_stalled(ReplicatorEffects& effects) {
   const auto responds = [&](const MirrorProgress& one) { return !contains(effects.stalled, one.node); };
   const auto blocks = [&](const MirrorProgress& one) { return broker::blocks_confirms(one) && !responds(one); };
@@ -493,7 +493,7 @@ void Replicator::release_events(std::vector<broker::AddressedEvent>& out) {
 }
 
 void Replicator::release_doubtful_deliveries(std::vector<broker::AddressedEvent>& out) const {
-  // Even a batch that no mirror has got may count: the copy here can still win the next election.
+  // Even a batch that no mirror has received may count, because the local replica can still win the next election.
   for (std::size_t at = 0; at < pending_events_.size(); ++at) {
     const PendingEvent& one = pending_events_[at];
     // A new consumer can take its deliveries only after its ConsumeOk.

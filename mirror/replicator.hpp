@@ -69,7 +69,7 @@ class Replicator {
  public:
   // `last_replication_id` is shared by all queues of the shard and outlives this object. `catch_up_max_bytes_per_s`
   // limits the catch-up of each mirror; 0: limited only while clients use the queue. `last_batch`: the batch index in
-  // the owner's stamp, from which the numbering continues. `wait_limit_ms`: how long a confirm waits for mirrors.
+  // the owner's version, from which the numbering continues. `wait_limit_ms`: how long a confirm waits for mirrors.
   Replicator(QueueRef queue, ReplicationId& last_replication_id, std::uint64_t catch_up_max_bytes_per_s = 0,
              std::uint64_t last_batch = 0, Instant wait_limit_ms = broker::timeouts::kDefaultWaitLimit_ms)
       : queue_(queue),
@@ -82,7 +82,7 @@ class Replicator {
   // Suspends replication until on_elected(). Replication makes the other replicas equal to this one, so a candidate
   // would erase from them the very messages that it lacks. Requires: end_batch() has not been called.
   void await_election() { is_candidate_ = true; }
-  // The candidate has won, and replication may start. `write`: the WAL write with the owner's new stamp; 0: none.
+  // The candidate has won, and replication may start. `write`: the WAL write with the owner's new version; 0: none.
   void on_elected(std::uint64_t write) {
     is_candidate_ = false;
     version_write_ = write;
@@ -98,10 +98,10 @@ class Replicator {
   // Set when the queue has waited too long for its majority or its election. While it is set, publishes are nacked at
   // once instead of waiting for mirrors, and events that need no majority are released.
   void set_wait_expired(bool on) { has_wait_expired_ = on; }
-  // Whether a mirror has caught up in this epoch. A new mirror may then be its successor, and needs no request by an
-  // operator to catch up.
+  // Whether any mirror has caught up in this epoch. If so, a new mirror may be its replacement, and catches up without
+  // an operator's request.
   bool has_had_complete_mirror() const { return !ever_caught_up_.empty() || expects_successor_; }
-  // Call if an earlier replicator of this epoch has had a complete mirror.
+  // Call if a mirror had caught up under an earlier replicator of this epoch (see has_had_complete_mirror()).
   void expect_successor() { expects_successor_ = true; }
   // The node is online again. Returns whether end_batch() should be called soon.
   bool on_peer_found(NodeId node);
@@ -145,8 +145,8 @@ class Replicator {
   bool has_pending() const {
     return !pending_confirms_.empty() || !confirms_.empty() || !pending_events_.empty() || !events_.empty();
   }
-  // Whether a membership change waits for the owner's stamp to become durable. If so, end_batch() must be called after
-  // the next WAL fsync.
+  // Whether a membership change waits for the owner's version to become durable. If so, end_batch() must be called
+  // after the next WAL fsync.
   bool awaits_version() const { return quorum_.is_changing() && pending_confirms_.durable_write() < version_write_; }
   // Releases all held confirms and events without waiting for mirrors. Used when the queue is deleted.
   void release_all(std::vector<broker::AddressedEvent>& out);
@@ -237,7 +237,7 @@ class Replicator {
   bool has_lost_majority_ = false;       // always false for a classic queue
   bool has_wait_expired_ = false;        // see set_wait_expired()
   bool is_candidate_ = false;            // the election is not won yet; all mirrors are disconnected
-  std::uint64_t version_write_ = 0;      // the WAL write with the owner's new stamp; see on_elected()
+  std::uint64_t version_write_ = 0;      // the WAL write with the owner's new version; see on_elected()
   bool may_catch_up_ = true;             // see is_catch_up_wanted()
   std::vector<MirrorProgress> mirrors_;  // one entry per mirror in the definition at mirrors_version_
   std::vector<NodeId> ever_caught_up_;   // nodes whose mirror had caught up in this epoch, each once
@@ -256,7 +256,7 @@ class Replicator {
     std::uint64_t index = 0;
     Position next_position = 0;  // one past the last deduplication key after that batch
   };
-  Ring<BatchEnd> batch_ends_;  // of the batches that are not durable on enough mirrors; ascending
+  Ring<BatchEnd> batch_ends_;  // one per batch that is not durable on enough mirrors yet; ascending
   Position replicated_end_ = 0;
   Instant removals_proposed_at_ = 0;   // when propose_removals() was last due
   Instant last_used_at_ = -1'000'000;  // when the queue last sent something to clients

@@ -55,7 +55,7 @@ std::vector<PositionRange> find_gaps(const broker::QueueMessages& messages, bool
   const PositionSet lacking =
       PositionSet::all_from(from).below(broker::first_position(messages.ref().epoch)).without(messages.positions());
   std::vector<PositionRange> gaps = lacking.ranges();
-  // An undamaged copy can have lost only its last writes. Its other gaps are removed messages.
+  // An undamaged replica can have lost only its last writes. Its other gaps are removed messages.
   if (!has_damage && gaps.size() > UnmergedReplica::kGapsMax)
     gaps.erase(gaps.begin(), gaps.end() - UnmergedReplica::kGapsMax);
   return gaps;
@@ -103,7 +103,7 @@ broker::RetainedReplicas with_unmerged(const broker::QueueDefinition& queue, std
     if (replica == replicas.unmerged.end())
       replica = replicas.unmerged.insert(replica, {node});
     else if (!has_damage && version >= version_of(*replica))
-      continue;  // The copy has got nothing since the earlier election, so the new gaps are removed messages.
+      continue;  // The replica has received nothing since the earlier election, so the new gaps are removed messages.
     std::vector<PositionRange> gaps = gaps_of(*replica);
     std::ranges::copy(find_gaps(messages, has_damage, complete_below), std::back_inserter(gaps));
     *replica = {node, {}, joined_gaps(PositionSet::from_ranges(std::move(gaps)).ranges())};
@@ -181,7 +181,7 @@ std::vector<broker::QueuedMessage> ReplicaRelease::step(const ServingOwner& owne
   const bool is_due = proposal_.is_due(queue, now);
   deadline_ = std::min(deadline_, proposal_.repeats_at());
   if (!is_due) return {};
-  // The next epoch would not know which copies are merged already, so their release comes first.
+  // The next epoch would not know which replicas are merged already, so their release comes first.
   if (needs_election_ && released == 0) {
     proposals.add(broker::TransferOwner::new_epoch(queue.ref));
     return {};
@@ -252,7 +252,7 @@ void ReplicaRelease::end_examination(Instant now) {
   merged_.push_back(examination_->node);
   merged_end_.reset();
   examination_.reset();
-  deadline_ = now;  // for the next copy
+  deadline_ = now;  // for the next replica
 }
 
 // Until the merged messages are on this disk and on the in-sync mirrors, the next owner may lack them again.

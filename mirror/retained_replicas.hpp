@@ -75,7 +75,7 @@ struct ServingOwner {
 // A former mirror is released when its successors are in sync and no chunk is under repair. Unmerged replicas are
 // examined one at a time, when their nodes are reachable. The gaps are the positions that the election winner lacked:
 //
-//   its stamp is not higher, or it has no message in the gaps   it is released
+//   no higher version, or no message in the gaps                it is released
 //   it has such messages                                        the queue asks for a new epoch, whose candidate merges
 //                                                               them; then it is released
 //
@@ -114,7 +114,7 @@ class ReplicaRelease {
   };
 
   void choose_replica(const ServingOwner& owner);
-  // Requires: examination_.
+  // Advances the current examination, and returns the messages for step() to return. Requires: `examination_` is set.
   std::vector<broker::QueuedMessage> examine(const ServingOwner& owner, Instant now,
                                              std::vector<OutboundReplication>& outbound);
   void end_examination(Instant now);
@@ -122,7 +122,7 @@ class ReplicaRelease {
 
   ReplicationId& last_id_;
   MergeTurns& turns_;
-  std::unique_ptr<Examination> examination_;  // null: none
+  std::unique_ptr<Examination> examination_;  // null: no replica is being examined
   std::vector<NodeId> merged_;                // replicas with nothing left to merge, until the catalog releases them
   std::optional<MergedEnd> merged_end_;       // reset whenever merged_ grows
   broker::PositionSet appended_;              // the former positions of the messages that step() has returned

@@ -1,4 +1,4 @@
-// The in-sync set of a classic queue, as recovery has found it on the disk of the owner.
+// The in-sync set of a classic queue, as recovery found it on the owner's disk.
 #pragma once
 
 #include <vector>

@@ -268,7 +268,7 @@ void CatalogReplica::react_to_loss(NodeId node, bool is_forced, CatalogActions& 
 void CatalogReplica::react_to_node(const broker::Change& change, CatalogActions& actions) {
   if (const auto* up = std::get_if<broker::NodeWentUp>(&change)) {
     if (up->node != self_) {
-      // It is the former process that was given up, and the actions must find the new one available.
+      // It is the former process that has failed, and the actions must see the new process as available.
       broker::PeerStates peers = catalog_.peers();
       for (broker::PeerState& peer : peers)
         if (up->restarted && peer.node == up->node && !peer.may_be_awaited())

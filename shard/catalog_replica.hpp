@@ -49,7 +49,7 @@ struct KeepQueues {
 };
 struct ApplyPolicies {
   bool to_all = false;  // even to queues with an unchanged policy, as a ram node's manifest may lack arguments
-  std::vector<VhostId> vhosts = {};  // whose policies have changed, unless `to_all`
+  std::vector<VhostId> vhosts = {};  // the vhosts whose policies have changed; ignored if `to_all`
 };
 // Transfers the queues that this node owns to other nodes, because this node is draining or refuses clients.
 struct TransferQueues {};
@@ -74,7 +74,7 @@ struct CheckDiscardedGeneration {};
 struct AwaitPeer {
   NodeId node;
 };
-// Gives up on a peer: all batches in flight to or from that node are lost.
+// Treats a peer as failed: all batches in flight to or from that node are lost.
 struct DropPeer {
   broker::NodeLoss lost;
   bool reset_connection = false;  // the driver must reset the batch stream with the node

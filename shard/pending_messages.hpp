@@ -60,7 +60,7 @@ class HeldBatches {
 
  private:
   // A batch waits if it refers to a newer catalog than this shard's. A batch from a down or unreachable node waits
-  // until the node is back, because the node may be given up instead, and replies to it would then be dropped.
+  // until the node is back, because the node may be considered failed instead, and replies to it would then be dropped.
   bool must_wait(ShardAddress from, const ShardBatch& batch, const broker::Catalog& catalog) const {
     if (batch.catalog_number != 0 && batch.catalog_number != catalog_number_)
       return batch.catalog_number > catalog_number_;
@@ -173,7 +173,8 @@ class CommandDelivery {
   std::uint64_t message_bytes_ = 0;  // size of the properties and large bodies delivered in this step
   std::uintptr_t last_body_ = 0;     // Message::body_address() of the last large body
   bool interrupted_ = false;
-  std::vector<broker::AddressedCommand> current_;  // a member, so that its memory is reused
+  // The commands being delivered; a member, so that its memory is reused.
+  std::vector<broker::AddressedCommand> current_;
 };
 
 }  // namespace warren::shard

@@ -33,9 +33,9 @@ std::size_t spare_capacity(const QueueHost& queues, QueueId id, Instant now) {
   return partition == nullptr ? 0 : partition->spare_capacity(now);
 }
 
-// A new copy passes through the WAL, whose files stay: that takes its size once more, but at most that of all WALs. And
-// a disk that the planner has filled to the brim would raise its alarm with the next publishes, so the limit of free
-// space is kept twice.
+// A new replica passes through the WAL, whose files are kept, so it needs its size a second time, up to the size of all
+// WALs. And a disk that the planner has filled to the brim would raise its alarm with the next publishes, so the limit
+// of free space is kept twice.
 std::uint64_t room_for_replicas(std::uint64_t free_bytes, const ShardSettings& settings) {
   const std::uint64_t wal_bytes =
       settings.storage.segment_bytes * (settings.storage.segments_kept + 3) * settings.shards;
@@ -256,7 +256,7 @@ void Shard::on(RunQuery& input) {
 void Shard::on(Shutdown&) {
   is_stopping_ = true;
   // An orderly stop shows the next process that no write is missing, so its elections wait less. That would be wrong
-  // for a copy that this process has got from a crash, and has not verified.
+  // for a replica that this process has recovered after a crash, and has not verified.
   if (wal_tracker_.has_stopped_in_order() || (replica_.queues_run() && !has_unverified_member(queues_, catalog())))
     store_scheduler_.stop();
   queues_.transfer_all(now_, host_effects());

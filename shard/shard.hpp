@@ -63,7 +63,7 @@ class Shard final : private CatalogFollower {
   // The number of publishes without confirms that may not have reached their queues yet, and would be lost if this
   // process ended now.
   std::uint64_t waiting_publishes() const;
-  // The size of each place outside the queues where messages wait.
+  // The current size of each buffer outside the queues in which messages wait.
   std::vector<WaitingBytes> waiting_bytes() const;
 
   // For the driver and the tests.
@@ -218,7 +218,7 @@ class Shard final : private CatalogFollower {
   broker::Router router_;
   Rng rng_;
   Now now_;
-  std::uint64_t used_generation_ = 0;  // the last one of report_use()
+  std::uint64_t used_generation_ = 0;  // the last generation that report_use() has reported
   bool is_stopping_ = false;
   PendingMessages pending_;
   CommandDelivery delivery_;
@@ -239,7 +239,7 @@ class Shard final : private CatalogFollower {
   ShardQueries queries_;
   Forwarder forwarder_;
   FlowControl flow_;
-  broker::CatalogVersion checked_catalog_;  // by check_invariants()
+  broker::CatalogVersion checked_catalog_;  // the catalog version that check_invariants() last checked
 };
 
 }  // namespace warren::shard

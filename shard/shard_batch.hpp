@@ -54,7 +54,7 @@ struct ShardBatch {
   std::optional<std::vector<NodeId>> unreachable = {};
   // What the node has observed of its peers. Set only if it has changed, and only within a node.
   std::optional<broker::PeerStates> peer_states = {};
-  // What the node may do. Set only if it has changed, and only within a node.
+  // The node's ClusterState. Set only if it has changed, and only within a node.
   std::optional<broker::ClusterState> cluster_state = {};
   // The nodes with failed or stalled disks. Set only if they have changed, and only within a node.
   std::optional<UnhealthyDisks> unhealthy_disks = {};

@@ -109,7 +109,7 @@ struct Shutdown {};
 struct WalDurable {
   WriteNumber write = 0;
   std::vector<ByteBuffer> buffers = {};
-  std::int64_t latency_us = 0;  // of the disk; see persist::GroupCommit
+  std::int64_t latency_us = 0;  // the disk's latency; see persist::GroupCommit
 };
 
 // The last write that the driver took started this WAL segment.
@@ -279,14 +279,15 @@ struct SendToPeer {
   ShardBatch batch;
 };
 
-// The I/O that the driver must perform after a step. Effects of one kind on one socket keep their order, and writes
-// come before a close. The driver appends to the WAL before anything else: whatever is sent to a client must be in the
-// WAL, though it may not be durable yet.
+// A file for the driver to write (see ShardEffects::saved_file).
 struct SavedFile {
   std::string path;
   std::string contents;
 };
 
+// The I/O that the driver must perform after a step. Effects of one kind on one socket keep their order, and writes
+// come before a close. The driver appends to the WAL before anything else: whatever is sent to a client must be in the
+// WAL, though it may not be durable yet.
 struct ShardEffects {
   // The driver must make this file durable before `wal_writes`, which erase the definitions that it contains.
   std::optional<SavedFile> saved_file;

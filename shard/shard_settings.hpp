@@ -40,13 +40,13 @@ struct ShardSettings {
   broker::session::SessionSettings session;
   std::uint64_t memory_high_watermark_bytes = 0;  // zero: publishing is always blocked
   std::uint64_t disk_free_limit_bytes = 0;
-  Thresholds ceilings;    // from which follow_memory() derives `thresholds`
-  Thresholds thresholds;  // those in effect; the components of the shard refer to this member
+  Thresholds ceilings;    // the upper limits from which follow_memory() derives `thresholds`
+  Thresholds thresholds;  // the thresholds in effect; the shard's components refer to this member
   std::int64_t bulk_window_bytes = limits::kBulkWindowBytes;  // see BulkWindow
   std::size_t peer_batch_bytes = limits::kPeerBatchBytes;     // see ShardSender
   // Work budget per step; a smaller one makes clients alternate more often.
   std::int64_t step_units = WorkBudget::kStepUnits;
-  std::size_t strangers_max = 16'384;  // connections that have not logged in; at least 1
+  std::size_t strangers_max = 16'384;  // limit on unauthenticated connections; at least 1
   // The initial catalog, the same on every shard: the stored image or, if there is none, the result of these commands.
   std::shared_ptr<const broker::CatalogImage> catalog_image;
   std::vector<broker::Command> initial_commands;

@@ -24,12 +24,12 @@ struct ShapeNode {
   std::string name;
   broker::NodeKind kind = broker::NodeKind::disc;
   bool is_voter = true;
-  bool has_resigned = false;  // it gave up its vote when it stopped
+  bool has_resigned = false;  // the node gave up its vote when it stopped
   bool is_reachable = true;
   bool is_running = true;  // according to the catalog
-  // The catalog does not list its present process yet, so it may have missed entries while it was down.
+  // The catalog does not list the node's current process yet, so the node may have missed entries while it was down.
   bool is_starting = false;
-  bool is_from_backup = false;  // it is starting from a backup, whose log may lack committed entries
+  bool is_from_backup = false;  // the node is starting from a backup, whose log may lack committed entries
 };
 
 // The cluster as one node sees it. A plain value, so a caller can ask what would happen after further failures.

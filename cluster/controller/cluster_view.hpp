@@ -85,10 +85,10 @@ struct ClusterView {
   ClusterShape shape() const;
   // What this node does if the nodes that it cannot reach stay away.
   Outlook outlook() const { return shape().outlook(identity.self); }
-  // This node's situation as far as it follows from the nodes that it reaches; never `unsure`.
+  // This node's ClusterMode, derived only from which nodes it can reach; never `unsure`.
   broker::ClusterMode cluster_mode() const;
-  // Whether that situation allows the activity. Requires: the activity is fail_over, clean_up or change_definitions,
-  // whose permits do not depend on being unsure, because Raft decides.
+  // Whether cluster_mode() allows the activity. Requires: the activity is fail_over, clean_up or change_definitions.
+  // These are allowed even in the `unsure` mode, because Raft decides them.
   bool allows(broker::Activity activity) const;
 };
 

@@ -32,7 +32,7 @@ struct EncodedRaftMessage {
 
 // The time at which a process sent a heartbeat, on its own clock.
 struct HeartbeatTime {
-  std::uint64_t incarnation = 0;  // zero: none
+  std::uint64_t incarnation = 0;  // identifies the process; zero: no heartbeat
   std::uint64_t instant_ms = 0;
 
   template <class Self, class Visitor>
@@ -160,7 +160,7 @@ struct MembershipRequest {
 struct GenerationNotice {
   static constexpr ControlTag kTag = ControlTag::generation_notice;
   LogGeneration generation;
-  FeatureLevel feature_level = 0;  // of the sender's process; zero: kOldestPeerLevel
+  FeatureLevel feature_level = 0;  // the level that the sender's process supports; zero: kOldestPeerLevel
   // The sender has just discarded `generation` for that of the receiver, and is about to rejoin.
   bool is_conceded = false;
 

@@ -127,7 +127,7 @@ class Controller {
   bool is_majority_reachable() const { return view().is_majority_reachable(); }
   // What this node may do at present. Requires: !has_committed_items(), or ClusterState::current_until is not used.
   broker::ClusterState cluster_state(Instant now) const;
-  // The situation at the last periodic update, for reports.
+  // The ClusterMode at the last periodic update, for status reports.
   broker::ClusterMode cluster_mode() const;
   const StartCheck& start_check() const { return parts_.start_check; }
   const FailureDetector& detector() const { return parts_.liveness.detector(); }

@@ -1,18 +1,18 @@
-// What becomes of a node while other nodes are absent. ClusterShape::outlook() decides it.
+// What a node does while other nodes are absent, as decided by ClusterShape::outlook().
 #pragma once
 
 #include <cstdint>
 
 namespace warren::cluster {
 
-// From best to worst.
+// Ordered from best to worst.
 enum class Outlook : std::uint8_t {
-  continues,          // it reaches a majority that includes a disc node
-  disc_node_alone,    // it begins a generation without the other node of its pair
-  without_disc_node,  // it reaches a majority, but definitions cannot be changed
-  ram_node_alone,     // it begins a generation without the disc node of its pair; definitions cannot be changed
-  pauses,             // cluster_partition_handling closes its client connections
-  waits,              // it serves the queues that it has, until the missing nodes return or an operator intervenes
+  continues,          // the node reaches a majority that includes a disc node
+  disc_node_alone,    // the disc node begins a generation without the other node of its pair
+  without_disc_node,  // the node reaches a majority, but definitions cannot be changed
+  ram_node_alone,     // the ram node begins a generation without its pair's disc node; definitions cannot be changed
+  pauses,             // cluster_partition_handling closes the node's client connections
+  waits,              // the node serves its own queues, until the missing nodes return or an operator intervenes
 };
 
 constexpr bool continues_alone(Outlook outlook) {

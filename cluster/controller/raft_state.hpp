@@ -110,7 +110,7 @@ struct LogGeneration {
   std::vector<std::uint64_t> ancestors;   // oldest first; at most kAncestorsMax
   std::string recovered_by = {};          // name of the node that forced the recovery
   std::uint64_t operator_recoveries = 0;  // how many of this generation and its ancestors began with force_boot
-  bool is_from_ram_node = false;  // begun by the ram node of a pair, which may be the only one with its definitions
+  bool is_from_ram_node = false;  // begun by the ram node of a pair, which may hold the only copy of the definitions
   // A user has published, acknowledged or changed a definition in this generation. Never cleared, and not inherited.
   bool is_used = false;
 

@@ -75,7 +75,7 @@ struct RejoinRequest {
   // Copied from FormationResponse. The member is replaced only if this is still its last incarnation.
   std::uint64_t lost_incarnation = 0;
   bool is_forced = false;  // an operator accepts the data loss, even of the only replica of a queue
-  broker::NodeKind kind = broker::NodeKind::none;  // the type as which the sender will join; none: its former one
+  broker::NodeKind kind = broker::NodeKind::none;  // the node type that the sender will join as; none: its former type
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -88,10 +88,10 @@ struct RejoinRequest {
 struct RejoinResponse {
   static constexpr RpcTag kTag = RpcTag::rejoin_response;
   std::string error = {};  // error text; empty: the node may join
-  // Names the data that only the lost disk had, and how to proceed. May be empty.
+  // Names the data that existed only on the lost disk, and says how to proceed. May be empty.
   std::string lost_data_warning = {};
   bool needs_data = false;  // the error persists until the node's data is restored or an operator accepts its loss
-  std::string only_replicas = {};  // with `needs_data`: names the queues that only the lost disk had
+  std::string only_replicas = {};  // if `needs_data`: names the queues that existed only on the lost disk
   bool is_running = false;         // the error persists until the cluster notices that the former process has ended
 
   template <class Self, class Visitor>

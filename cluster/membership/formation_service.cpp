@@ -85,7 +85,7 @@ MemberState FormationService::membership(const FormationRequest& request, const 
 }
 
 // Replaces a member that has lost its data by a new one of the same name. That cannot be undone, and the data may only
-// be on a volume that is not mounted. So a member with the only copy of a queue is replaced only if an operator asks
+// be on a volume that is not mounted. So a member with the only replica of a queue is replaced only if an operator asks
 // for it. Such a queue then stays defined, without an owner, until it is deleted.
 void FormationService::rejoin(std::uint64_t rpc_id, const RejoinRequest& request, const MembershipView& view,
                               FormationServiceEffects& effects) {
@@ -125,7 +125,8 @@ void FormationService::rejoin(std::uint64_t rpc_id, const RejoinRequest& request
         "again",
         name, queues);
   pending_rejoins_[rpc_id] = {name, std::move(queues)};
-  // The new member must not raise the level: its JoinRequest is checked next, and its NodeUp announces its own.
+  // The new member must not raise the feature level: its JoinRequest is checked next, and its NodeUp announces the
+  // level that it supports.
   effects.proposals.push_back({rpc_id, broker::AddNode{.name = known->name,
                                                        .kind = known->kind,
                                                        .host = known->host,

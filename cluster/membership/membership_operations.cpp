@@ -62,7 +62,8 @@ void MembershipOperations::run(std::uint64_t request, const JoinCluster& command
   if (view.is_only_disc_node())
     return effects.replies.push_back({request, membership_error(clustering_only_disc_node)});
   change_ = {.request = request, .cluster = command.member, .kind = command.kind, .accepts_loss = command.accept_loss};
-  // The node gives up its data only for a node that answers. That one also knows whether this node is still a member.
+  // The node discards its data only after the other node has answered. The answer also says whether this node is still
+  // a member.
   call(Step::checking, command.member, encode(status_request(self_)), effects);
 }
 

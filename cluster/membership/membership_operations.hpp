@@ -35,7 +35,7 @@ struct IdentityStored {
 };
 // The response to MembershipEffects::find_empty_queues_of.
 struct EmptyQueuesFound {
-  std::set<QueueId> queues;  // none if the node did not answer
+  std::set<QueueId> queues;  // empty if the node did not answer
 };
 // Another node says that the cluster has removed this node.
 struct RemovedFromCluster {
@@ -93,7 +93,7 @@ class MembershipOperations {
   bool is_decommissioned() const { return is_decommissioned_; }
 
  private:
-  // In the order in which they occur. A node whose broker had to be stopped counts its messages again afterwards.
+  // The steps of a change, in order. If the broker had to be stopped, the node counts its messages again afterwards.
   enum class Step : std::uint8_t { checking, counting, replacing, stopping, leaving, joining, storing };
   struct Change {
     std::uint64_t request = 0;
@@ -101,7 +101,7 @@ class MembershipOperations {
     broker::NodeKind kind = broker::NodeKind::disc;
     bool accepts_loss = false;               // the operator accepts the loss of messages
     std::optional<ForgetNode> forgets = {};  // if set, the change removes that node, and leaves this one as it is
-    std::uint64_t lost_incarnation = 0;      // of a member of `cluster` that this node must replace; 0: there is none
+    std::uint64_t lost_incarnation = 0;      // identifies a member of `cluster` that this node must replace; 0: none
     Step step = Step::checking;
     std::uint64_t call = 0;              // the pending RPC
     broker::NodeDefinition peer = {};    // the member that is asked to remove this node
@@ -143,7 +143,7 @@ class MembershipOperations {
   void on_checked(const RpcResult& result, const MembershipView& view, MembershipEffects& effects);
   // The node whose data the current change destroys; none if the catalog does not list it.
   NodeId node_to_remove(const MembershipView& view) const;
-  // Continues with proceed(), unless the change would lose messages against the operator's will.
+  // Continues with proceed(), unless the change would lose messages and the operator has not accepted that.
   void check_loss(const MembershipView& view, MembershipEffects& effects);
   void proceed(const MembershipView& view, MembershipEffects& effects);
   void forget(const MembershipView& view, MembershipEffects& effects);

@@ -9,7 +9,7 @@
 
 namespace warren::cluster {
 
-// Whether the replicas of the other nodes together have every confirmed message of the queue.
+// Whether the replicas on nodes other than `node` together contain every confirmed message of the queue.
 bool is_complete_without(const broker::Catalog& catalog, const broker::QueueDefinition& queue, NodeId node);
 
 // Returns the `would_lose` error if removing `node` could destroy messages, and nullopt otherwise. That is the case if
@@ -19,8 +19,8 @@ bool is_complete_without(const broker::Catalog& catalog, const broker::QueueDefi
 std::optional<MembershipFailure> loss_by_removal(const broker::Catalog& catalog, NodeId node,
                                                  const std::set<QueueId>& empty_queues = {});
 
-// Does the same for the catalog of a stopped node. The other node may have continued without it, and so may have newer
-// messages of any durable queue that it stores.
+// Like loss_by_removal(), for the catalog of a stopped node. `node` may have continued without the stopped node, and so
+// may hold newer messages of any durable queue that it stores.
 std::optional<MembershipFailure> loss_by_offline_removal(const broker::Catalog& catalog, NodeId node);
 
 }  // namespace warren::cluster

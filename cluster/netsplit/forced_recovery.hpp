@@ -71,9 +71,9 @@ class ForcedRecovery {
 
   // Begins the new generation. Call it once all entries of the log are applied to the catalog.
   void start_generation(const NodeIdentity& identity, std::uint64_t seed);
-  // Call it when a write of the generation is durable: the first one, or that of `changed_generation`.
+  // Call it when a write of the generation is durable: either its first write, or a `changed_generation` effect.
   void on_durable() { undurable_writes_ -= undurable_writes_ != 0; }
-  // Whether the generation is on this disk as it is now. Only then may peers learn of it.
+  // Whether the current state of the generation is durable on this node. Only then may peers learn of it.
   bool is_durable() const { return undurable_writes_ == 0; }
 
   // Whether a forced recovery is in progress, with the whole log emitted as committed. Once that log is applied, the
@@ -93,13 +93,13 @@ class ForcedRecovery {
     return generation_.is_from_ram_node && !view.has_definitions();
   }
   void send_generation(NodeId to, const ClusterView& view, StepEffects& effects) const;
-  // Whether the sender's version lacks the cluster's feature level. Logs that once.
+  // Whether the sender's version does not support the cluster's feature level. Logs this once per generation.
   bool is_outdated(const Received<GenerationNotice>& notice, const ClusterView& view, StepEffects& effects);
   void on_conceded(const Received<GenerationNotice>& notice, const ClusterView& view, Instant now,
                    StepEffects& effects);
 
   LogGeneration generation_;
-  std::uint64_t discarded_ = 0;  // the generation that this process has given up for `generation_`; zero: none
+  std::uint64_t discarded_ = 0;  // the generation that this process has discarded for `generation_`; zero: none
   std::uint64_t refused_ = 0;    // the last generation that is_outdated() has logged
   unsigned undurable_writes_ = 0;
   bool is_pending_ = false;

@@ -8,8 +8,9 @@ namespace warren::cluster {
 Instant partial_for_ms(const DetectorSettings& settings) {
   // Above the longest pause between two attempts to connect.
   constexpr Instant kConnectWithin_ms = 600;
-  // A third node reports an ended node as reachable until it is silent there, and the next heartbeat says so.
-  // If the third node ends before that heartbeat, its last report counts until it is silent here.
+  // A third node reports an ended node as reachable until it finds that node unresponsive, and says so in its next
+  // heartbeat. If the third node ends before that heartbeat, its last report counts until this node finds it
+  // unresponsive too.
   const Instant unresponsive_ms = settings.unresponsive_after_ms();
   return unresponsive_ms + settings.heartbeat_ms + std::max(kConnectWithin_ms, unresponsive_ms);
 }

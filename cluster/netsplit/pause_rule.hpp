@@ -9,7 +9,7 @@
 
 namespace warren::cluster {
 
-// Whether `handling` pauses a node that reaches only these of the members.
+// Whether `handling` pauses a node that can reach only the `members` that are marked as reachable.
 bool lacks_required_members(const NetsplitHandling& handling, const std::vector<MemberView>& members);
 
 // Decides whether this node should pause, from which members it can reach over time. NetsplitHandler acts on the

@@ -27,8 +27,8 @@ bool other_voters_ended(const ClusterView& view) {
 // then both would continue alone because of a short interruption. So a forced recovery, which cannot be undone, also
 // waits until the voter's last message is old enough.
 //
-// A voter that is only silent is probably paused, and gets nine tenths of the wait limit. The rest of it lets mirrored
-// queues fail over before their clients are refused.
+// A voter that is only unresponsive is probably paused, and gets nine tenths of the wait limit. The rest of it lets
+// mirrored queues fail over before their clients are refused.
 bool have_other_voters_failed(const ClusterView& view, Instant isolated_since, Instant now) {
   const DetectorSettings& settings = view.detector.settings();
   if (now < isolated_since + settings.failed_after_ms() - settings.down_after_ms) return false;
@@ -49,7 +49,7 @@ constexpr Instant kElectionWithin_ms = 3000;
 bool is_one_of_two_voters(const ClusterView& view) {
   // The peer of a stopping node may be the only voter by now.
   if (view.is_shutting_down || !view.has_registered()) return false;
-  // The silence of the peer probably means that it has removed this node.
+  // The peer is probably unresponsive because it has removed this node.
   if (view.self()->decommissioning && view.self()->draining) return false;
   // An uncommitted or outdated configuration may hide a third member (see Peers::commit_index), with which the peer may
   // have a majority.
@@ -70,8 +70,8 @@ bool has_unapplied(const ClusterView& view, const Matches& matches) {
   return false;
 }
 
-// Whether an entry that is not applied here removes the node. If that is this node, the peer may have committed the
-// entry without this node learning that. Then the peer is silent because it is a cluster of one, and has committed
+// Whether an entry that is not applied here removes the node. If it removes this node, the peer may have committed the
+// entry without this node learning that. Then the peer sends nothing because it is a cluster of one, and has committed
 // further entries, which a new generation would discard.
 bool has_unapplied_removal(NodeId node, const ClusterView& view) {
   return has_unapplied(view, [&](const broker::Command& command) {
@@ -92,7 +92,7 @@ bool is_only_disc_node_of_two(const ClusterView& view) {
   });
 }
 
-// A partner that is only silent may be running, and gets the wait limit.
+// A partner that is only unresponsive may be running, and gets the wait limit.
 bool is_partner_gone(const ClusterView& view, Instant isolated_since, Instant now) {
   if (view.raft.leader || now < isolated_since + kElectionWithin_ms) return false;
   const Instant limit_ms = view.outages.wait_limit_ms();

@@ -114,7 +114,7 @@ class LayoutReader {
  private:
   void read_node(const broker::Catalog& catalog, const broker::NodeDefinition& node);
   void read_queue(const broker::Catalog& catalog, const broker::QueueDefinition& queue);
-  // Sets `read.copies` and `read.owner`. Returns false if the owner is not in the layout, or no replica would remain.
+  // Sets `read.replicas` and `read.owner`. Returns false if the owner is not in the layout, or no replica would remain.
   bool read_places(const broker::QueueDefinition& queue, LayoutQueue& read) const;
   bool is_selected(const broker::Catalog& catalog, const broker::QueueDefinition& queue) const;
   NodeIndex index_of(NodeId node) const;

@@ -112,7 +112,7 @@ void Planner::carry_out(LayoutQueue& queue, Candidate candidate, Aim aim) {
                    .adds_replica = candidate.to != kNoNode && !queue.replicas[candidate.to],
                    .aim = aim,
                    .bytes = queue.bytes});
-  // A copy that leaves frees nothing yet: it may go last.
+  // A replica that is leaving frees no space yet, because it may be the last to go.
   if (wave_.back().adds_replica) layout_.nodes[candidate.to].room_bytes -= queue.bytes;
   count(queue, -1);
   if (candidate.to != kNoNode) queue.replicas.set(candidate.to);
@@ -142,7 +142,7 @@ std::optional<Planner::Candidate> Planner::evacuation(const LayoutQueue& queue, 
   const bool is_owner = from == queue.owner;
   if (!queue.has_fixed_nodes) {
     if (const NodeIndex to = best_destination(queue, from); to != kNoNode) return Candidate{to, from, is_owner};
-    // A queue gets fewer copies only if the cluster will be too small for them, not because a node is away just now.
+    // A queue gets fewer replicas only if the cluster will be too small for them, not because a node is away just now.
     const auto could_take_it = [&](NodeIndex node) {
       return !queue.replicas[node] && !layout_.nodes[node].is_decommissioning;
     };

@@ -35,7 +35,7 @@ enum class Aim : std::uint8_t {
   owners,            // nodes own equally many queues in total
 };
 
-// A few words for operators: why a queue moves.
+// Returns a short phrase that tells operators why a queue moves.
 std::string_view describe(Aim aim);
 
 struct PlannedMove {

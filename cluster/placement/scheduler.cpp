@@ -12,8 +12,8 @@
 namespace warren::cluster {
 namespace {
 
-// The copies that arrive at one node are limited in bytes. The rate of a catch-up is limited per queue, so from some
-// size on a larger copy causes no more load on the network and the disk, and does not count for more.
+// The total size of the replicas being copied to one node is limited. The rate of a catch-up is limited per queue, so
+// above a certain size a larger replica causes no more load on the network and the disk, and does not count for more.
 constexpr std::uint64_t kLargeReplicaBytes = 4 << 20;
 constexpr std::uint64_t kArrivingBytesMax = 4 * kLargeReplicaBytes;
 // Each move in progress pauses its queue briefly, and they must fit into one command that cancels them.
@@ -195,7 +195,7 @@ void MoveScheduler::review_moves(const ClusterView& view, Instant now, StepEffec
 }
 
 void MoveScheduler::begin_moves(const ClusterView& view, StepEffects& effects) {
-  // Until the earlier proposals are applied, the catalog does not show where copies are arriving.
+  // Until the earlier proposals are applied, the catalog does not show where replicas are being added.
   if (waiting_.empty() || view.proposals.is_unapplied(last_proposal_)) return;
   std::map<NodeId, std::uint64_t> arriving_bytes;
   for (const auto& [id, move] : moving_)

@@ -14,7 +14,7 @@ void Raft::handle(const MessageHeader& header, AppendEntries& append) {
   const auto contradicts = [this](const Entry& entry) { return contradicts_committed(entry.id); };
   if (contradicts_committed(append.prev_log) || std::ranges::any_of(append.entries, contradicts))
     diverged_in_ = state_.term;
-  // Any response would count this member as a copy of entries that it does not have.
+  // Any response would make the leader count this member as storing entries that it lacks.
   if (diverged_in_ == state_.term) return;
   // The entries up to the base are committed, so they match.
   if (append.prev_log.index < log().base().index)

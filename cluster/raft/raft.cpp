@@ -17,7 +17,7 @@ HardState recovered_state(const InitialState& start) {
   HardState state = trusted ? *start.state : HardState{};
   if (std::exchange(state.is_final, false)) state.boot_id = start.boot_id;
   if (trusted) return state;
-  // A write without a sync may have been lost in the reboot. Only the term of an older state is safe to use.
+  // A write without an fsync may have been lost in the reboot. Only the term of an older state is safe to use.
   state.term = start.state ? start.state->term : 0;
   state.boot_id = start.boot_id;
   state.member_id = start.incarnation;
@@ -133,7 +133,7 @@ void Raft::on(Tick&) {
   } else if (now_ >= election_at_) {
     reset_election_timer();
     if (!can_campaign())
-      set_role(Role::follower, {});  // or it would believe in a silent leader for ever
+      set_role(Role::follower, {});  // or this member would follow an unresponsive leader forever
     else if (!holds_elections_)
       start_pre_vote();
   }

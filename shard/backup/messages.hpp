@@ -19,7 +19,7 @@ inline constexpr std::size_t kBackupQueuesMax = std::numeric_limits<std::uint32_
 // A queue or partition that the backup requests from its owner, as described by the backup's definitions.
 struct WantedQueue {
   QueueRef ref;
-  std::uint16_t levels = 0;  // the number of priority levels
+  std::uint16_t levels = 0;  // the queue's number of priorities
   bool is_stream = false;
   std::uint32_t slots_digest = 0;  // checksum of the slot map; see digest_of()
 

@@ -16,7 +16,7 @@ namespace {
 constexpr Instant kStalledAfter_ms = 600;
 // A disk that has not answered for this time holds up only the publishers that need it.
 constexpr Instant kDiskStalledAfter_ms = 2000;
-// A busy disk can take several seconds for a sync. A short wait limit asks for early nacks, and does not change that.
+// A busy disk can take several seconds for an fsync. A short wait limit asks for early nacks, and does not change that.
 constexpr Instant kDiskHangsAfterMin_ms = 10'000;
 // When the disk of a peer has not answered for this time, this node tries its own, and repeats that at this interval.
 constexpr Instant kDiskProbeAfter_ms = 200;
@@ -131,7 +131,7 @@ void ControlPlane::share_node_states() {
   }
 }
 
-// The shards must have applied everything that the standing relies on, so it waits for pending committed entries.
+// The shards must have applied everything that the ClusterState relies on, so it waits for pending committed entries.
 void ControlPlane::share_cluster_state() {
   if (host_.controller().has_committed_items()) return;
   const broker::ClusterState cluster_state = host_.controller().cluster_state(now_ms());

@@ -53,7 +53,7 @@ class CatalogFollower {
   virtual void replace_catalog(const broker::CatalogImage& image, std::vector<DivergentQueue> divergent) = 0;
   // Tells the shard which peers are unreachable or considered failed. Returns whether that differs from before.
   virtual bool set_peer_states(const broker::PeerStates& peers) = 0;
-  // Tells the shard what its node may do at present.
+  // Tells the shard its node's ClusterState, which determines what the node may do.
   virtual void set_cluster_state(const broker::ClusterState& cluster_state) = 0;
   // Processes the batches from other shards that were held back until this shard's catalog caught up with the sender's.
   virtual void release_held_batches() = 0;

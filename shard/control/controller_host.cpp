@@ -193,7 +193,8 @@ void ControllerHost::advance_applied(raft::LogId id, bool is_transient) {
   if (settings_.storage.enabled && keeps_definitions()) write_applied(cluster::entry_erase(id.index));
 }
 
-// The log has a transient command durably, and no message depends on it, so what it has changed may be synced late.
+// The log stores a transient command durably, and no message depends on the command, so its changes may be fsynced
+// late.
 void ControllerHost::write_applied(const broker::DefinitionWrite& write) {
   if (applies_transient_)
     wal_tracker_.write_transient_definition(write);
@@ -423,7 +424,7 @@ void ControllerHost::erase_divergent(const std::vector<std::string>& keys) {
 // ---- the end of a step ----
 
 void ControllerHost::collect_effects(Instant now, ShardEffects& effects) {
-  // A single-member controller acknowledges some writes before they are synced. They are synced before the first
+  // A single-member controller acknowledges some writes before they are fsynced. They are fsynced before the first
   // message to a peer, which may rely on them.
   if (controller_->is_only_member() || wal_tracker_.synced_write() >= unsynced_write_)
     for (auto& message : std::exchange(control_messages_, {})) effects.control_messages.push_back(std::move(message));

@@ -208,16 +208,16 @@ class ControllerHost {
   std::optional<std::vector<broker::DefinitionWrite>> pending_snapshot_;
   raft::Index pending_snapshot_index_ = 0;
   std::optional<SlowSnapshot> slow_snapshot_;
-  bool is_snapshot_requested_ = false;      // by the driver
-  raft::SnapshotBytes requested_snapshot_;  // from its completion until the end of the step
-  // By key; the records stored for snapshots that are not applied yet.
+  bool is_snapshot_requested_ = false;      // the driver has requested a snapshot
+  raft::SnapshotBytes requested_snapshot_;  // the requested snapshot, from its completion until the end of the step
+  // The DivergentQueue records stored for snapshots that are not applied yet, by key.
   std::map<std::string, DivergentQueue> divergent_;
   std::set<std::string> unreplayed_;   // the keys of all DivergentQueue records on disk
   raft::Index last_stored_index_ = 0;  // log entries up to this one may be on disk
   raft::LogId applied_;
   // The log entry after which there are changes that are in neither the log nor a snapshot; 0: none.
   raft::Index unlogged_after_ = 0;
-  bool has_baseline_ = false;  // of the forced recovery that is in progress
+  bool has_baseline_ = false;  // the baseline of the forced recovery in progress has been recorded
   CommittedCounters committed_counters_;
   bool has_become_disc_node_ = false;
   bool catalog_ready_ = false;

@@ -208,7 +208,8 @@ void RegistryHost::step(const Conditions& conditions, cluster::Controller& contr
 }
 
 // If only the connection between this node and the leader has failed, both keep running, and clients keep sending their
-// beats here. The other nodes then pass them on, so the leader can still see which instances are silent.
+// heartbeats here. The other nodes then pass them on, so the leader can still see which instances have stopped sending
+// them.
 void RegistryHost::send_beats(std::vector<registry::RecordId> beats, NodeId leader,
                               const cluster::Controller& controller) {
   const cluster::FailureDetector& detector = controller.detector();

@@ -1,4 +1,4 @@
-// Tells operators what this node gives up when it loses a split brain: saves its definitions to a file, and produces
+// Tells operators what this node discards when it loses a split brain: saves its definitions to a file, and produces
 // the log lines and the event (docs/internals/two-node-split.md, step 3).
 #pragma once
 
@@ -15,7 +15,7 @@
 
 namespace warren::shard {
 
-// Followed by the time and ".json", in the data directory.
+// The name of the file with the discarded definitions, in the data directory, is this prefix, the time and ".json".
 inline constexpr std::string_view kDiscardedDefinitionsPrefix = "discarded-definitions-";
 
 class SplitReport {
@@ -24,27 +24,28 @@ class SplitReport {
   SplitReport(const ShardSettings& settings, const broker::Catalog& catalog) : settings_(settings), catalog_(catalog) {}
 
   void restore(const cluster::RaftStateRecords& records);
-  // Call when a forced recovery begins, before the rest of the log is applied. Returns the record of the baseline,
-  // which a disc node must store.
+  // Records the current definitions as the baseline for finding this node's own changes later. Call when a forced
+  // recovery begins, before the rest of the log is applied. Returns the baseline's record, which a disc node must
+  // store.
   broker::DefinitionWrite take_baseline();
-  // Call before a snapshot replaces the catalog, on disk or in memory. `registry`: the node's present one.
+  // Call before a snapshot replaces the catalog, on disk or in memory. `registry`: the node's current registry store.
   void on_snapshot(const broker::CatalogImage& next, const registry::RegistryStore& next_registry,
                    const registry::RegistryStore& registry, const cluster::Controller& controller);
 
-  // Adds the file and the log lines, if a snapshot of this step has discarded anything.
+  // Adds the file and the log lines to `effects`, if a snapshot has discarded anything in this step.
   void collect_effects(const Now& now, ShardEffects& effects);
   // Returns the event once. Call it only when the node has rejoined, or the event would not reach other nodes.
   std::optional<cluster::SplitResolved> take_event() { return std::exchange(event_, std::nullopt); }
-  // Whether there is an event, and the catalog is that of the winner by now.
+  // Whether an event is pending, and this node has adopted the winner's catalog.
   bool has_event() const { return event_ && catalog_.counters().generations.current() == reported_generation_; }
 
  private:
   const ShardSettings& settings_;
   const broker::Catalog& catalog_;
   std::optional<manage::Baseline> baseline_;
-  std::uint64_t reported_generation_ = 0;  // of the last snapshot that has discarded something
+  std::uint64_t reported_generation_ = 0;  // generation of the last snapshot that discarded something
   std::string winner_;
-  std::optional<manage::DiscardedDefinitions> discarded_;  // until the end of the step
+  std::optional<manage::DiscardedDefinitions> discarded_;  // kept until collect_effects() at the end of the step
   std::optional<cluster::SplitResolved> event_;
 };
 

@@ -23,14 +23,14 @@
 
 namespace warren::shard::dead_letters {
 
-// What dead-lettering may do in the current step.
+// The conditions and the work allowance for dead-lettering in the current step.
 struct Step {
   DeadLetterService::Conditions conditions;
   Now now;
   StepAllowance allowance;
 };
 
-// Remembers only the publishes that are in flight, and which targets are blocked. See invariants 3 and 4 in
+// Tracks only the publishes that are in flight, and which targets are blocked. See invariants 3 and 4 in
 // docs/internals/dead-letters.md.
 class DeadLetterPublisher {
  public:
@@ -44,21 +44,22 @@ class DeadLetterPublisher {
   // See DeadLetterService::start().
   void start(SessionRef self, std::uint64_t last_sequence);
 
-  // Whether more messages of the vhost, or of the source, may be routed before some are confirmed. The other half of
-  // the vhosts' credit is left to retries.
+  // Whether the vhost, or the source, has credit to route more messages before earlier ones are confirmed. New messages
+  // may use only half of the vhosts' credit; the rest is reserved for retries.
   bool has_credit(VhostId vhost) const { return has_credit(vhost, thresholds_.dead_in_flight_bytes / 2); }
   static bool has_credit(const Source& source) { return source.in_flight_bytes < kSourceBytesMax; }
   std::size_t in_flight_bytes() const { return in_flight_.total_bytes(); }
 
-  // Publishes the dead letter to one target, or parks the message for it. Takes over one claim in flight.
+  // Publishes the dead letter to one target, or parks the message if that target is blocked. Takes over one of the
+  // message's in-flight claims.
   void publish(const SourcePtr& source, const broker::DeadMessage& dead, const broker::MessageRef& dead_letter,
                bool needs_confirm, const broker::QueueDefinition& queue, Commands& commands);
 
-  // When run() has work.
+  // The time when run() is next due.
   Instant deadline() const;
-  // Finds the publishes that are late, and retries the parked messages of the targets whose turn has come.
+  // Marks overdue publishes as late, and retries the parked messages of the targets that are due.
   void run(Commands& commands);
-  // A read of the queue has ended, so the targets that may have waited for it retry at once.
+  // Call when a chunk read of the queue has finished. Targets that may have been waiting for it retry immediately.
   void on_read_ended(QueueId queue);
 
   // Calls take(ConfirmedPublisher&) for each publisher, and handles the publishes that it returns.
@@ -73,28 +74,31 @@ class DeadLetterPublisher {
   static constexpr std::size_t kSourceBytesMax = 4 << 20;
   static constexpr std::size_t kBurstMax = 1024;
 
-  // One publish in flight. The tag of the publish is its key in copies_, and grows with each publish.
+  // One publish of a dead letter that is in flight. Its key in copies_ is the publish's tag, which increases with each
+  // publish.
   struct Copy {
     SourcePtr source;
     broker::DeadMessage dead;
-    std::size_t bytes = 0;   // the credit that it uses; zero once it is late
-    bool has_claim = false;  // it is repeated until it is confirmed
-    bool is_retry = false;   // it does not use its source's credit
+    std::size_t bytes = 0;   // the credit that this publish uses; zero once it is late
+    bool has_claim = false;  // the publish is repeated until it is confirmed
+    bool is_retry = false;   // a retry does not use its source's credit
   };
-  // Exists while the target has publishes in flight or parked messages.
+  // The state of one target queue. Exists while the target has publishes in flight or parked messages.
   struct Target {
     explicit Target(broker::RouteBasis basis) : route(basis) {}
 
-    broker::RouteBasis route;  // of all its messages; unknown if they differ
-    std::size_t copies = 0;    // in flight
+    broker::RouteBasis route;  // the route basis of all the target's messages; unknown if they differ
+    std::size_t copies = 0;    // publishes in flight
     std::size_t claims_in_flight = 0;
     std::size_t late_copies = 0;
-    std::map<std::uint64_t, Copy> returned = {};  // not accepted; they are parked when no claim is in flight any more
-    Ring<SourcePtr> sources = {};                 // that have parked messages for it, or had them when they left
-    std::size_t burst = kBurstMax;                // claims in the next burst of retries
-    bool has_accepted = false;                    // since the last burst began
+    // publishes that the target did not accept; parked once no claim is in flight.
+    std::map<std::uint64_t, Copy> returned = {};
+    // sources with messages parked for this target, including sources that have since left.
+    Ring<SourcePtr> sources = {};
+    std::size_t burst = kBurstMax;  // number of claims to send in the next burst of retries
+    bool has_accepted = false;      // the target has accepted a publish since the last burst began
     Instant delay_ms = 0;
-    Instant retry_at = kNever;  // its key in due_
+    Instant retry_at = kNever;  // the time under which the target is listed in due_
 
     bool is_blocked() const { return late_copies != 0 || !returned.empty() || !sources.empty() || burst < kBurstMax; }
   };
@@ -126,15 +130,15 @@ class DeadLetterPublisher {
   Step& step_;
   ChangedSources& changed_;
   SessionRef self_;
-  ConfirmedPublisher repeating_{kRepeatingChannel};  // for copies with a claim
+  ConfirmedPublisher repeating_{kRepeatingChannel};  // for publishes with a claim
   ConfirmedPublisher once_{
-      broker::kAtMostOnceChannel};  // for the others, whose confirms only return credit and count losses
+      broker::kAtMostOnceChannel};  // for the rest, whose confirms only return credit and count losses
   std::uint64_t last_tag_ = 0;
   FlatMap<std::uint64_t, Copy> copies_;
-  VhostShares in_flight_;  // the bytes of copies_
+  VhostShares in_flight_;  // the bytes of copies_, by vhost
   std::map<QueueId, Target> targets_;
   std::set<std::pair<Instant, QueueId>> due_;
-  std::map<QueueId, SourcePtr> reading_;  // the targets whose next message was paged out, and its source
+  std::map<QueueId, SourcePtr> reading_;  // the source of each target whose next message must be read from disk
 };
 
 }  // namespace warren::shard::dead_letters

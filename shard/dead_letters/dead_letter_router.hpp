@@ -14,17 +14,17 @@
 
 namespace warren::shard::dead_letters {
 
-// Returns what the targets receive for a dead or due message.
+// Builds the message that the target queues receive for a dead or due message.
 broker::MessageRef build_dead_letter(const Source& source, broker::DeathReason reason, const broker::Message& message,
                                      const Now& now);
 
-// Whether the message must stay until its targets have confirmed it.
+// Whether the message must stay in its source queue until its targets have confirmed it.
 bool needs_confirm(const Source& source, const broker::Message& message);
 
 struct RoutedDeadLetter {
   broker::MessageRef dead_letter = {};  // null: the exchange does not exist
   std::vector<const broker::QueueDefinition*> targets = {};
-  std::size_t cycles = 0;                  // further queues that match, but would close a cycle
+  std::size_t cycles = 0;  // number of matching queues that were left out because they would form a cycle
   std::vector<ExchangeId> histories = {};  // exchanges that record the dead letter in their history
 };
 
@@ -33,9 +33,10 @@ class DeadLetterRouter {
   // Requires: the references outlive this.
   DeadLetterRouter(const broker::Catalog& catalog, broker::Router& router) : catalog_(catalog), router_(router) {}
 
-  // Null: the exchange does not exist.
+  // Returns the exchange that the source's messages are routed through, or null if it does not exist.
   const broker::Exchange* find_exchange(const Source& source) const;
-  // Returns nothing if `work` is spent first; a call with the same message and `progress` then continues.
+  // Builds and routes the dead letter. Returns nullopt if `work` runs out first; call again with the same message and
+  // `progress` to continue.
   std::optional<RoutedDeadLetter> route(const Source& source, broker::DeathReason reason,
                                         const broker::Message& message, broker::ResumableRoute& progress,
                                         const Now& now, Rng& rng, WorkBudget& work);

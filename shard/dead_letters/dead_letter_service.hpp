@@ -1,4 +1,4 @@
-// Takes the dead messages of a shard's queues, and the due messages of its delayed queues, to their targets
+// Delivers the dead messages of a shard's queues, and the due messages of its delayed queues, to their targets
 // (docs/internals/dead-letters.md).
 #pragma once
 
@@ -19,8 +19,8 @@
 
 namespace warren::shard {
 
-// Works on the DeadMessages of each queue, like a consumer with credit. The
-// QueueHost reports the queues' batches, and then calls run().
+// Consumes the DeadMessages of each queue, like a consumer with credit. QueueHost reports the end of each queue's
+// batch, and then calls run().
 class DeadLetterService {
  public:
   // Requires: all references outlive this.
@@ -33,7 +33,7 @@ class DeadLetterService {
   void start(SessionRef self, std::uint64_t last_sequence);
 
   struct Conditions {
-    bool is_behind = false;     // the queues have not taken the dead letters of earlier steps yet
+    bool is_behind = false;     // the target queues have not processed the dead letters of earlier steps yet
     bool is_congested = false;  // the disk or another shard is far behind
     BusyTargets is_busy = {};
   };
@@ -43,14 +43,14 @@ class DeadLetterService {
 
   // ---- inputs from the queues ----
 
-  // The queues append to this list, and run() takes it.
+  // Queues append their rejected publishes to this list, and run() consumes it.
   std::vector<broker::RejectedPublish>& rejected_publishes() { return rejected_publishes_; }
-  // Requires: called after each Queue::end_batch().
+  // Must be called after each Queue::end_batch().
   void on_batch_ended(const LocalQueue& queue, broker::QueuePhase phase);
   // Handles the event of DeadMessages::end_batch().
   void on_replicated(const broker::Delivery& event);
-  // Takes over the dead messages that a deleted queue has in memory. Returns how many of
-  // its dead messages are not lost.
+  // Takes over the in-memory dead messages of a deleted queue. Returns how many of the queue's dead messages are not
+  // lost.
   std::size_t adopt(const LocalQueue& queue);
   // Must be called when a queue leaves the shard. The queue's next owner republishes its unconfirmed dead letters.
   void on_queue_left(QueueId queue);
@@ -58,29 +58,30 @@ class DeadLetterService {
   // ---- inputs from the targets ----
 
   void on_reply(const broker::QueueEvent& event);
-  // After each of these, replies may be lost; see the functions of ConfirmedPublisher.
+  // Events after which replies may be lost; see the ConfirmedPublisher functions of the same names.
   void on_peer_reset(NodeId node);
   void on_forwarded_lost(NodeId node);
   void on_owner_changes(std::span<const broker::OwnerChanged> moves, bool missed);
 
   // ---- work ----
 
-  // Routes and publishes as much as the step allows. Returns the queues that need an end_batch(); some may have left.
+  // Routes and publishes as many dead letters as the step allows. Returns the queues that need an end_batch(); some of
+  // them may have left the shard.
   std::vector<QueueId> run(Rng& rng, const HostEffects& effects);
-  // Whether run() has work now, and whether it will have some in the next step without any input.
+  // Whether run() has work now (has_work), or will have work in the next step even without input (has_later_work).
   bool has_work() const;
   bool has_later_work() const;
-  // When run() has work without any input, at the latest.
+  // The latest time at which run() must be called, even without input.
   Instant deadline() const;
 
-  // ---- reads that no consumer's credit limits ----
+  // ---- chunk reads that are not limited by a consumer's credit ----
 
   // Lets the queue read messages that it will only drop or dead-letter, in a later call of request_chunks().
   void request_read(QueueId queue);
   void request_chunks(std::size_t bytes_ahead, std::vector<broker::ChunkRequest>& loads);
   void on_read_ended(QueueId queue);
 
-  // The amounts that the thresholds of these names limit.
+  // The current memory use, which the Thresholds named dead_*_bytes limit.
   std::size_t in_flight_bytes() const;
   std::size_t record_bytes() const;
   std::size_t orphan_bytes() const;

@@ -7,7 +7,7 @@
 
 namespace warren::shard {
 
-// Outlives the queue that it describes if that is deleted before its dead messages have left.
+// Outlives its queue if the queue is deleted before all of its dead messages have been published.
 struct DeadLetterSettings {
   std::string queue_name;
   broker::DeadLetterTarget target;

@@ -13,18 +13,18 @@
 
 namespace warren::shard::dead_letters {
 
-// Turns, timers and unconfirmed publishes share a source, so it may outlive its messages.
+// Shared by turns, timers and unconfirmed publishes, so a source may outlive its messages.
 struct Source {
   Source(QueueId id, VhostId in) : queue(id), vhost(in) {}
 
   QueueId queue;
   VhostId vhost;
   broker::DeadMessages* dead = nullptr;                // null: the messages are finished, or have left the shard
-  std::unique_ptr<broker::DeadMessages> orphans;       // owns `dead` if no queue does
+  std::unique_ptr<broker::DeadMessages> orphans;       // owns `dead` if the messages do not belong to a queue
   std::shared_ptr<const DeadLetterSettings> settings;  // null if the queue is delayed
   bool is_delayed = false;
   bool is_published_once = false;  // the messages are rejected publishes
-  bool is_at_rest = false;         // the queue could not remove a finished message now; see broker::is_at_rest()
+  bool is_at_rest = false;         // the queue is frozen, and cannot remove finished messages; see broker::is_at_rest()
 
   // ---- for the publisher ----
 
@@ -33,18 +33,18 @@ struct Source {
 
   // ---- for Turns and Sources ----
 
-  bool has_turn = false;                  // it waits for a turn, for a slow route, or for the end of a congestion
-  bool has_timer = false;                 // its unroutable messages will be retried
-  bool is_changed = false;                // it is listed in ChangedSources
-  bool is_slow = false;                   // its last route took more than one attempt
+  bool has_turn = false;                  // the source waits for a turn, for a slow route, or for congestion to end
+  bool has_timer = false;                 // a retry of the source's unroutable messages is scheduled
+  bool is_changed = false;                // the source is listed in ChangedSources
+  bool is_slow = false;                   // routing the source's last message took more than one attempt
   std::optional<Revision> unroutable_in;  // the catalog's revision when the timer was set
   Instant progressed_at = 0;              // when an orphan was last finished, or the first one was added
-  std::size_t retried = 0;                // how many unroutable messages the last retry had
+  std::size_t retried = 0;                // number of unroutable messages in the last retry
   Position last_orphan = 0;               // numbers the rejected publishes, which have no position in their queue
-  // Its parts of the sums in Sources.
+  // This source's contributions to the totals in Sources.
   std::size_t record_bytes = 0;
   std::size_t recurring_bytes = 0;
-  std::size_t orphan_bytes = 0;  // zero unless its orphans are stuck
+  std::size_t orphan_bytes = 0;  // zero unless the source's orphans are stuck
 };
 using SourcePtr = std::shared_ptr<Source>;
 

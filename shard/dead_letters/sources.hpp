@@ -18,27 +18,29 @@ class Sources {
   Sources(broker::RemovalRecorder& removals, const Thresholds& thresholds)
       : removals_(removals), thresholds_(thresholds) {}
 
-  // Null: the queue had no dead messages at the end of its last batch.
+  // Returns the queue's source, or null if the queue had no dead messages at the end of its last batch.
   SourcePtr find(QueueId queue) const;
-  // Brings the source up to date with its queue, and returns it. Null: the queue has no dead messages.
+  // Updates the queue's source and returns it. Returns null if the queue has no dead messages.
   SourcePtr follow(const LocalQueue& queue, broker::QueuePhase phase, Instant now);
   void remove(QueueId queue);
 
-  // ---- orphans ----
+  // ---- orphans: dead messages that belong to no queue ----
 
-  // Takes the dead messages out of a deleted queue, and drops those that are paged out. Null: there are
-  // none.
+  // Takes the dead messages out of a deleted queue, dropping those that are paged out. Returns their source, or null if
+  // there are none.
   SourcePtr adopt(const LocalQueue& queue, Instant now);
-  // Returns the source that has the publish now. Null: its queue has left the shard.
+  // Adds a rejected publish, and returns the source that now holds it. Returns null if its queue has left the shard.
   SourcePtr add_rejected(const LocalQueue* queue, broker::RejectedPublish rejected, Instant now);
-  // Removes the finished orphans, as a queue does at the end of its batch. Drops and counts those that do not fit.
+  // Removes the finished orphans, as a queue does at the end of its batch. Drops and counts the orphans that exceed the
+  // memory limit.
   void end_orphan_batch(Source& source, Instant now);
 
   // ---- limits ----
 
-  // Whether routing would only add to the records of a queue that has too many.
+  // Whether the source already has too many records of parked messages, so that routing more would only add to them.
   static bool has_too_many_parked(const Source& source);
-  // Whether the messages that have died before exceed their limit, and this vhost has at least an average share.
+  // Whether messages that are dead-lettered repeatedly exceed their memory limit, and this vhost holds at least an
+  // average share of them.
   bool has_too_many_recurring(VhostId vhost) const;
   std::size_t record_bytes() const { return records_.total_bytes(); }
   std::size_t orphan_bytes() const { return stuck_orphans_.total_bytes(); }
@@ -46,7 +48,7 @@ class Sources {
  private:
   // Updates the sums with the source's current sizes.
   void count(Source& source);
-  // Drops and counts the source's newest orphans while they are stuck, and exceed their limit.
+  // Drops and counts the source's newest orphans, as long as they are stuck and exceed their memory limit.
   void trim_orphans(Source& source, Instant now);
 
   broker::RemovalRecorder& removals_;

@@ -1,4 +1,4 @@
-// Limits the dead-lettering of one step. Private to this directory.
+// Limits the dead-lettering work in one step. Private to this directory.
 #pragma once
 
 #include <cstddef>
@@ -10,8 +10,8 @@
 
 namespace warren::shard::dead_letters {
 
-// A message that dies in 1,000 queues becomes 1,000 dead letters, and each of those may go to 1,000 queues. So a dead
-// letter pays for its copies too. A step exceeds its allowance by at most one dead letter.
+// A message that dies in 1,000 queues becomes 1,000 dead letters, and each of those may go to 1,000 queues. So each
+// published copy is charged too. A step exceeds its allowance by at most one dead letter.
 class StepAllowance {
  public:
   static constexpr std::int64_t kUnits = 4 * WorkBudget::kStepUnits;
@@ -19,12 +19,13 @@ class StepAllowance {
   explicit StepAllowance(std::int64_t units = kUnits) : units_left_(units) {}
 
   bool is_spent() const { return units_left_ <= 0; }
-  // Retries get only the first half, so that a target that recovers does not delay the others.
+  // Whether retries must stop. They may use only the first half of the allowance, so that a recovering target does not
+  // delay the others.
   bool is_spent_for_retries() const { return units_left_ <= kUnits / 2; }
   void spend(std::uint64_t units) { units_left_ -= static_cast<std::int64_t>(units); }
 
-  // Pays for one copy, and returns the memory that it needs until its confirm. Consecutive copies of a large body share
-  // it, in the WAL too.
+  // Charges one copy of a dead letter, and returns the memory that the copy needs until it is confirmed. Consecutive
+  // copies share a large body, in the WAL too.
   std::size_t pay_for_copy(const broker::Message& dead_letter) {
     const bool is_body_shared = dead_letter.has_large_body();
     const std::size_t copied_bytes = is_body_shared ? dead_letter.head_bytes() : dead_letter.footprint_bytes();
@@ -34,15 +35,15 @@ class StepAllowance {
     if (first_body_bytes_ == 0) first_body_bytes_ = dead_letter.body_bytes();
     return kCopyRecordBytes + copied_bytes + dead_letter.body_bytes();
   }
-  // The size of this step's first large body. If it used up the credit, the other dead letters with that body would
-  // wait for later steps, and each would store its own copy.
+  // The size of the first large body in this step, which is exempt from the credit limit. If it used up the credit, the
+  // other dead letters with that body would wait for later steps, and each would store its own copy.
   std::size_t first_body_bytes() const { return first_body_bytes_; }
 
  private:
-  // The target takes its copy in this step, and may turn it into another dead letter.
+  // The work charged per copy. The target enqueues the copy in this step, and may turn it into another dead letter.
   static constexpr std::uint64_t kCopyUnits = 300;
   static constexpr std::size_t kBytesPerUnit = 4;
-  // More than a copy takes, so that the credit limits their number too.
+  // The memory charged per copy. It is deliberately high, so that the credit also limits the number of copies.
   static constexpr std::size_t kCopyRecordBytes = 2048;
 
   std::int64_t units_left_;

@@ -29,23 +29,23 @@ class Turns {
     const Thresholds& thresholds;
     Step& step;
     ChangedSources& changed;
-    RoundRobin<QueueId>& wanting_reads;  // gets the queues whose next message is paged out
+    RoundRobin<QueueId>& wanting_reads;  // receives the queues whose next message is paged out
   };
   explicit Turns(const Parts& parts) : parts_(parts) {}
 
   void begin_step();
-  // Gives the source a turn if it can route a message, and schedules the retry of its unroutable ones. Must be called
-  // after each change of its messages or credit.
+  // Gives the source a turn if it can route a message, and schedules the retry of its unroutable messages. Must be
+  // called after each change of the source's messages or credit.
   void offer(const SourcePtr& source);
   void run(Rng& rng, const HostEffects& effects);
 
-  // See DeadLetterService.
+  // See the DeadLetterService functions of the same names.
   bool has_work() const;
   bool has_later_work() const { return !with_turns_.empty() || has_slow_turns(); }
   Instant deadline() const { return retries_.empty() ? kNever : retries_.begin()->first; }
 
  private:
-  // A message in flight whose route has not finished.
+  // A message whose routing takes several attempts, and has not finished yet.
   struct SlowRoute {
     SourcePtr source;
     broker::DeadMessage dead;
@@ -54,7 +54,7 @@ class Turns {
   };
   struct SlowVhost {
     std::optional<SlowRoute> route;
-    Ring<SourcePtr> sources;  // whose next message needs a slow route too
+    Ring<SourcePtr> sources;  // the sources whose next message also needs a slow route
   };
 
   static bool can_route(const Source& source);
@@ -65,23 +65,23 @@ class Turns {
   // Routes the source's next message, or begins to. Returns true if the message is done, so that the next may follow.
   bool take_turn(const SourcePtr& source, bool is_slow_turn, Rng& rng, const HostEffects& effects);
   void take_slow_turn(Rng& rng, const HostEffects& effects);
-  // Returns whether the route has ended.
+  // Continues routing the message, and returns whether routing has finished.
   bool continue_route(SlowRoute& slow, Rng& rng, const HostEffects& effects);
   std::optional<RoutedDeadLetter> route(const Source& source, broker::DeathReason reason,
                                         const broker::Message& message, broker::ResumableRoute& progress, Rng& rng);
-  // Takes over the message's claim in flight.
+  // Publishes the routed dead letter to its targets. Takes over the message's in-flight claim.
   void publish(const SourcePtr& source, broker::DeadMessage dead, const broker::Message& message,
                RoutedDeadLetter routed, const HostEffects& effects);
 
   Parts parts_;
-  std::map<VhostId, Ring<SourcePtr>> sources_;  // that wait for a turn; no list is empty
+  std::map<VhostId, Ring<SourcePtr>> sources_;  // the sources that wait for a turn; no list is empty
   RoundRobin<VhostId> with_turns_;              // each key of sources_ is here or in without_credit_
   std::set<VhostId> without_credit_;
-  std::vector<SourcePtr> postponed_;  // until the congestion ends
+  std::vector<SourcePtr> postponed_;  // sources that wait for congestion to end
   std::map<VhostId, SlowVhost> slow_;
   VhostId last_slow_turn_;
-  bool had_slow_turn_ = false;                 // in this step
-  std::multimap<Instant, SourcePtr> retries_;  // of unroutable messages
+  bool had_slow_turn_ = false;                 // a slow route has had a turn in this step
+  std::multimap<Instant, SourcePtr> retries_;  // when to retry each source's unroutable messages
 };
 
 }  // namespace warren::shard::dead_letters

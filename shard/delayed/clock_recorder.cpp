@@ -14,7 +14,7 @@ constexpr std::size_t kReadingsPerStepMax = 1000;
 // estimated reading covers this many restarts.
 constexpr std::int64_t kRestartsAssumed = 100;
 
-// Returns false if the shard has no copy of the queue.
+// Returns false if the shard has no replica of the queue.
 bool record_reading(QueueHost& queues, QueueId id, const Now& now, broker::WalRecordWriter& wal) {
   broker::QueueMessages* replica = nullptr;
   if (queues.has_any(id)) queues.for_each_paged(id, [&](broker::PagedMessages& last) { replica = &last.messages; });

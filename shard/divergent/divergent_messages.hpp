@@ -1,10 +1,10 @@
 // Keeps the divergent messages of one shard apart from their queues until they are republished
 // (docs/internals/two-node-split.md, step 4).
 //
-// Divergent messages keep their queue id and positions, and thus their WAL records and chunks, so setting them aside
-// writes nothing and cannot fail halfway. However, the queue or its mirror may be on this shard at the same time, under
-// the same id. It must not use the *reserved* positions: a WAL record that removes one of them would remove the
-// divergent message at the next recovery.
+// Divergent messages keep their queue id and positions, and thus their WAL records and chunks, so holding them writes
+// nothing and cannot fail halfway. However, the queue or its mirror may be on this shard at the same time, under the
+// same id. It must not use the *reserved* positions: a WAL record that removes one of them would remove the divergent
+// message at the next recovery.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
-// Says which messages of a queue are *divergent*: this node accepted them under a generation that it has discarded, so
-// the winning generation cannot have them (docs/internals/two-node-split.md, step 4).
+// Determines which messages of a queue are *divergent*: this node accepted them under a generation that it has
+// discarded, so the winning generation cannot have them (docs/internals/two-node-split.md, step 4).
 //
 // The messages are identified by their epochs, in which the winning generation accepts no messages. So nothing has to
 // be copied or marked: they stay where they are on disk, and recovery can separate them from the queue's other
@@ -51,13 +51,14 @@ struct DivergentQueue {
   bool is_divergent(Position position) const;
 };
 
-// What a node gives up when it follows another generation.
+// Describes the changes that a node discards when it follows another generation.
 struct DiscardedChanges {
-  bool has_own_generation = false;      // otherwise the winner had only missed entries
-  std::uint64_t common_generation = 0;  // the last one of both logs; see broker::GenerationHistory::current()
+  bool has_own_generation = false;      // if false, the winner had only missed some log entries
+  std::uint64_t common_generation = 0;  // the last generation that both logs share; see GenerationHistory::current()
 };
 
-// Returns nothing if the log with the history `next` contains every change of the catalog with these counters.
+// Compares a catalog's counters with the generation history `next`. Returns nullopt if the log with that history
+// contains every change of the catalog.
 std::optional<DiscardedChanges> find_discarded_changes(const broker::CatalogCounters& former,
                                                        const broker::GenerationHistory& next);
 
@@ -67,7 +68,7 @@ std::optional<DiscardedChanges> find_discarded_changes(const broker::CatalogCoun
 //   1. The epochs of a discarded generation are divergent. The winner has never seen them.
 //   2. The whole replica is divergent if the winner's queue may lack even older messages: the winner has no such queue,
 //      or it continued from a replica that was out of date. That is so if it had missed a change of the queue's owner
-//      or in-sync set before the split, comes from a backup, or has given up the other members of the queue.
+//      or in-sync set before the split, comes from a backup, or has dropped the other members of the queue.
 //
 // A node that has only crashed and returned has no generation of its own, and drops a queue that the winner has
 // deleted.

@@ -142,7 +142,7 @@ std::vector<std::string> mirror_log_lines(const broker::Catalog& catalog, const 
   for (const broker::Change& change : applied.changes) {
     const broker::QueueDefinition* queue = nullptr;
     for (const MirrorEvent& event : events_of(change, queue, catalog)) {
-      // A new generation gives an epoch also to the queues of the nodes that it has given up.
+      // A new generation also assigns a new epoch to the queues of the nodes that it considers failed.
       if (event.key == kOwnerRestarted && !catalog.node_running(event.node)) continue;
       if (lines.size() < kLinesMax)
         lines.push_back(mirror_log_line(event, *queue, catalog, applied));

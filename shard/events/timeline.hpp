@@ -38,7 +38,7 @@ class Timeline {
   };
 
   void add(Entry entry);
-  // For events that can repeat so often that they would push all others out.
+  // Like add(), for events that can repeat so often that they would push all other entries out.
   void add_frequent(std::string text, WallMs time);
   void add(const broker::Catalog& catalog, const broker::CatalogChanges& applied, const broker::OwnerChanged& change,
            WallMs time);

@@ -1,4 +1,4 @@
-// Lets the broker's own publishes wait only for the nodes that they need.
+// Lets the broker's own publishes wait only for the nodes that their target queues depend on.
 #pragma once
 
 #include <functional>

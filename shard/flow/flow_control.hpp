@@ -55,8 +55,7 @@ class FlowControl {
   // Resumes the paused publishers whose destinations are no longer full. Call when a destination has room again.
   void resume_publishers();
   // Stops reading the publisher if it has no credit left for the queue, or if the queue is on this node and the window
-  // to one of its mirrors is full.
-  // `bytes`: of the message that it has just published.
+  // to one of its mirrors is full. `bytes`: the size of the message that it has just published.
   void pause_if_full(SessionRef publisher, QueueId queue, std::int64_t bytes);
   // Resumes the publishers that wait for the window to this node, because their messages may go elsewhere by now. Those
   // that still need the node are paused again by their next publish.

@@ -28,7 +28,7 @@ class IncompleteMessages {
   static constexpr Instant kProgressTime_ms = 5000;
 
   struct Conditions {
-    std::uint64_t limit_bytes = 0;        // for all sessions together; one turn may use twice this, or one message
+    std::uint64_t limit_bytes = 0;  // limit for all sessions together; one turn may use twice this, or one message
     std::uint64_t message_bytes_max = 0;  // maximum size of a message body
     bool has_alarm = false;               // an alarm blocks publishers
     bool operator==(const Conditions&) const = default;
@@ -74,7 +74,7 @@ class IncompleteMessages {
   VhostShares shares_;  // bytes of holders_, by vhost
   VhostId last_turn_;
   std::size_t held_count_ = 0;  // number of holders_ with is_held
-  std::optional<Turn> turn_;    // its session is in holders_
+  std::optional<Turn> turn_;    // the current turn; its session is in holders_
   Conditions conditions_;       // as passed to the last decide()
   bool has_changed_ = false;    // set_bytes() was called since the last decide()
 };

@@ -1,4 +1,4 @@
-// Decides what a shard gives up to end a memory alarm that neither consumers nor paging can end (decision 57).
+// Decides what a shard sacrifices to end a memory alarm that neither consumers nor paging can end (decision 57).
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@ class LastResort {
   static constexpr Instant kInterval_ms = 5000;
 
   struct Measurement {
-    std::uint64_t used_bytes = 0;       // by the whole node
+    std::uint64_t used_bytes = 0;       // memory used by the whole node
     std::uint64_t watermark_bytes = 0;  // zero: an operator blocks all publishers, and the node does not lack memory
   };
   // Unless the action is `none`, the caller must call choose() next. `drop_caches` comes once per alarm.
@@ -26,7 +26,8 @@ class LastResort {
 
   struct Holder {
     SessionId session;
-    // Open transactions and unread direct replies. Neither can be paged out, and an alarm blocks commits.
+    // The memory of the session's open transactions and unread direct replies. Neither can be paged out, and an alarm
+    // blocks commits.
     std::uint64_t blocked_work_bytes = 0;
   };
   // Returns the connections to close, the largest first, so that the others hold at most `bytes_max` together.

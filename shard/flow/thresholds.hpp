@@ -26,17 +26,20 @@ struct Thresholds {
 
   std::size_t incomplete_bytes = kUnlimitedBytes;  // bodies that are still arriving; see IncompleteMessages
   std::size_t unsynced_bytes = 64 << 20;           // WAL writes that await fsync; above it, all publishers wait
-  // What a shard publishes to a stalled disk before it blocks the publishers, so that light traffic only waits longer.
+  // The bytes that a shard publishes to a stalled disk before it blocks the publishers, so that light traffic is only
+  // delayed.
   std::size_t stalled_disk_bytes = 1 << 20;
   // Unprocessed publishes to one other shard or node; see PublishWindows. The functions below return its multiples.
   std::int64_t window_bytes = limits::kPublishWindowBytes;
-  // What each connection may publish to full destinations per wait limit; see SessionHost::use_own_credit().
+  // The bytes that each connection may publish to full destinations per wait limit; see SessionHost::use_own_credit().
   std::int64_t own_credit_bytes = limits::kReadBytesMax;
-  // Publishes that must be routed again; see ProvisionalRoutes. Those with and without a confirm have this much each.
+  // Publishes that must be routed again; see ProvisionalRoutes. The limit applies separately to publishes with and
+  // without confirms.
   std::size_t provisional_bytes = 32 << 20;
   std::size_t ending_bytes = 64 << 20;  // publishes to the transient queues of crashed nodes; see EndingQueues
 
-  // A node with more unprocessed bytes is overloaded. At full rate, a frozen node gets there in about half a second.
+  // A node with more unprocessed bytes than this is overloaded. At full throughput, a frozen node reaches it in about
+  // half a second.
   std::int64_t overloaded_bytes() const { return 4 * window_bytes; }
   // Above this, the publishes that credit cannot slow down are refused.
   std::int64_t flooded_bytes() const { return 16 * window_bytes; }
@@ -58,7 +61,7 @@ struct Thresholds {
 
   // docs/internals/dead-letters.md says what happens beyond each of these three.
   std::size_t dead_in_flight_bytes = 64 << 20;        // dead letters that are published and not confirmed
-  std::size_t dead_record_bytes = 64 << 20;           // what dead messages take even if they are paged out
+  std::size_t dead_record_bytes = 64 << 20;           // memory that dead messages use even when paged out
   std::size_t dead_orphan_bytes = 64 << 20;           // dead messages without a queue that wait for a stuck target
   std::int64_t route_units = WorkBudget::kStepUnits;  // work for one attempt to route a dead letter
   // Work per step for routing events and replayed histories; see InternalPublisher.
@@ -67,8 +70,8 @@ struct Thresholds {
   // ---- clients ----
 
   std::size_t session_backlog_bytes = 16 << 20;  // unsent output above which a session gets no more deliveries
-  // The channels and consumers of one vhost, and likewise its unacked deliveries and its unsent output. No alarm frees
-  // these, so they are not part of message_bytes().
+  // The memory for the channels and consumers of one vhost. The same limit applies to the vhost's unacked deliveries,
+  // and to its unsent output. No alarm frees these, so they are not part of message_bytes().
   std::size_t vhost_channel_bytes = kUnlimitedBytes;
   // The histories of all x-recent-history exchanges. Every shard has the same messages, so this is for the whole node.
   std::size_t history_bytes = kUnlimitedBytes;
@@ -83,18 +86,18 @@ struct Thresholds {
 
 inline constexpr Thresholds kDefaultThresholds;
 
-// The size of one place where messages wait.
+// The current size of one buffer in which messages wait.
 struct WaitingBytes {
   const char* place;
   std::size_t bytes = 0;
-  // The highest value of its threshold. Input that the shard had already accepted is added even above the threshold.
+  // The ceiling of the buffer's threshold. Input that the shard has already accepted is added even above the threshold.
   std::size_t ceiling_bytes = 0;
 };
 
 // The memory of a node, as last measured.
 struct NodeMemory {
   std::uint64_t watermark_bytes = 0;  // zero: an operator blocks all publishers, and the node does not lack memory
-  std::uint64_t other_bytes = 0;      // used for other things than messages
+  std::uint64_t other_bytes = 0;      // used for anything other than messages
   std::uint64_t free_bytes = 0;       // unused below the watermark
   ShardIndex shards = 1;
 };

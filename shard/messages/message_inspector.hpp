@@ -32,7 +32,7 @@ class MessageInspector {
     Instant deadline_ms;
     broker::MessageScan scan;
     JsonList messages = {};
-    std::size_t bytes = 0;  // of `messages`
+    std::size_t bytes = 0;  // the total size of `messages`
   };
 
   std::uint64_t next_id(const Now& now);

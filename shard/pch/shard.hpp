@@ -1,4 +1,4 @@
-// Precompiled for the sources of this module and the simulator, which include what they need themselves.
+// The precompiled header for this module and the simulator. Sources must still include what they use.
 #include <fmt/format.h>
 #include <algorithm>
 #include <array>

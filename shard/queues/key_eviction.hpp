@@ -1,4 +1,4 @@
-// Chooses the deduplication keys that a shard gives up when all keys together take too much memory.
+// Chooses the deduplication keys that a shard evicts when all keys together use too much memory.
 #pragma once
 
 #include <cstddef>
@@ -11,11 +11,12 @@ namespace warren::shard {
 
 struct KeyEviction {
   broker::PagedMessages* replica = nullptr;  // a queue or mirror
-  std::size_t count = 0;                     // how many of its oldest keys; at most the size of its table
+  std::size_t count = 0;                     // the number of oldest keys to evict; at most the size of the key table
 };
 
-// Returns the evictions for one step. The vhosts with the most keys give way, and within each of them the queues with
-// the most, so a tenant cannot shorten the windows of smaller ones. `replicas` lists the bytes of each key table.
+// Returns the evictions for one step. Keys are evicted from the vhosts with the most keys, and within each vhost from
+// the queues with the most, so a tenant cannot shorten the deduplication windows of smaller ones. `replicas` lists the
+// size of each key table.
 std::vector<KeyEviction> plan_key_evictions(const broker::PagingList& replicas, std::size_t bytes_max,
                                             const broker::Catalog& catalog);
 

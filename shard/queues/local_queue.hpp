@@ -1,4 +1,4 @@
-// A queue that this shard owns, with everything that its host keeps about it.
+// A queue that this shard owns, with all the state that QueueHost keeps for it.
 #pragma once
 
 #include <algorithm>
@@ -36,7 +36,7 @@ struct Candidate {
   mirror::Election election;
   std::optional<mirror::Merge> merge;        // fetches missing messages from other replicas; pauses the election
   Instant resumes_at = kNever;               // when a paused merge tries again to apply its batch
-  std::vector<mirror::MergeSource> sources;  // of the running merge, or else of the last completed merge
+  std::vector<mirror::MergeSource> sources;  // the sources of the running merge, or else of the last completed one
   std::uint64_t merged_count = 0;            // number of messages that completed merges have added
 };
 
@@ -50,7 +50,7 @@ struct LocalQueue {
   // whether QueueHost::end_batch() has work to do for the queue.
   bool on_mirror_reply(NodeId from, mirror::ReplicationBody& reply, const Now& now);
   // Marks this replica as verified and authoritative as of `batch` in the current epoch. A durable queue also writes
-  // the new stamp to the WAL.
+  // the new version to the WAL.
   void take_version(std::uint64_t batch, broker::WalRecordWriter& wal);
   // The alternatives of `stage`; null if it holds another one.
   Candidate* candidate() const {
@@ -68,30 +68,30 @@ struct LocalQueue {
   QueueRef ref;
   std::unique_ptr<broker::Queue> queue;
   broker::PagedMessages paged;
-  broker::PolicyList::EffectivePolicyPtr policy;           // null: none
+  broker::PolicyList::EffectivePolicyPtr policy;           // null: no policy applies
   std::shared_ptr<const DeadLetterSettings> dead_letters;  // null: dead messages are dropped
-  std::unique_ptr<mirror::Replicator> replicator;          // null: it has no mirrors
+  std::unique_ptr<mirror::Replicator> replicator;          // null: the queue has no mirrors
   // An epoch may begin with an election. Afterwards the owner releases the queue's retained replicas, if it has any.
   // Neither pointer is null.
   std::variant<std::monostate, std::unique_ptr<Candidate>, std::unique_ptr<mirror::ReplicaRelease>> stage;
   std::unique_ptr<mirror::Verification> verification;  // comparison with the mirrors; null if there is none
-  std::unique_ptr<broker::QueueTraffic> traffic;       // null: no message yet
+  std::unique_ptr<broker::QueueTraffic> traffic;       // null until the queue's first message
   Instant transfer_retry_ms = kNever;                  // when to retry the transfer to the preferred owner
   // When the queue's timer fires; after end_batch(), none of the queue's deadlines is earlier.
   Instant scheduled_ms = kNever;
-  // The stamp and trust level of this replica. During the election they date from before this epoch; afterwards the
-  // stamp follows the replicator's last batch. The stamp is zero if the queue was never replicated.
+  // The version and trust level of this replica. During the election they date from before this epoch; afterwards the
+  // version follows the replicator's last batch. The version is zero if the queue was never replicated.
   broker::ReplicaState replica;
   Position copied_end = 0;
   std::uint64_t counted_bytes = 0;  // see QueueSizeTracker
-  std::uint32_t movable_at_s = 0;   // the earliest time of its next transfer
+  std::uint32_t movable_at_s = 0;   // the earliest time of the queue's next transfer
   std::uint32_t seen_changes = 0;   // see QueueSweep::changes_after()
   broker::StatsInterval last_used = 0;
   bool dirty = false;            // has had input in this batch, and is in QueueHost::dirty_
   bool lacks_settings = false;   // the queue must stay idle until its definition and policy are applied
   bool is_pending = false;       // is in QueueHost::pending_; set by end_batch if its replicator holds confirms
   bool is_resized = false;       // is in QueueHost::resized_
-  bool has_lost_mirror = false;  // its last mirror was complete, and the policy still wants one
+  bool has_lost_mirror = false;  // the queue's last mirror had caught up, and the policy still wants one
   bool has_members;
   bool has_controls;  // as in the definition, when the settings were last applied
   // Copied from the definition, because the catalog no longer contains it when the queue's deletion is processed.

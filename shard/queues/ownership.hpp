@@ -18,7 +18,7 @@ struct QueueOwnership {
   std::string name;
 };
 
-// Requires: the catalog has the queue's vhost.
+// Returns the queue's identity and owner. Requires: the catalog contains the queue's vhost.
 QueueOwnership queue_ownership(const broker::QueueDefinition& queue, const broker::Catalog& catalog);
 std::vector<QueueOwnership> ownership_of(const broker::Catalog& catalog);
 

@@ -79,7 +79,7 @@ class QueueDeletions {
   struct Deletion {
     QueueRef queue;
     broker::DeletionCause cause = broker::DeletionCause::request;
-    std::string log_text = {};                         // empty: a client has requested it, or the queue is transient
+    std::string log_text = {};  // empty: a client requested the deletion, or the queue is transient
     std::vector<broker::AddressedEvent> replies = {};  // DeleteReply and CancelOk
     bool is_in_doubt = false;  // the controller does not know the outcome; `replies` is then empty
   };

@@ -72,7 +72,7 @@ void QueueElections::step_election(LocalQueue& hosted, const Now& now, HostEffec
   const Outcome outcome = hosted.candidate()->election.step(candidacy, now.instant_ms, effects.of_election());
   if (outcome == Outcome::open) return;
   if (outcome == Outcome::conceded) {
-    // Under load, the stamps of the members differ at most failovers.
+    // Under load, the versions of the members differ at most failovers.
     if (own.replica.trust == broker::Trust::verified) return;
     const char* reason = own.replica.trust == broker::Trust::damaged ? "damaged" : "not the most recent one";
     return log_.push_back(election_line(parts_.catalog, *queue,

@@ -54,12 +54,12 @@ class QueueElections {
 
   // ---- elections ----
 
-  // Starts the election of a new epoch, or gives the queue its stamp if it needs none. Requires: the queue has just
-  // been created. A recovered replica follows later, and is not verified either.
+  // Starts the election of a new epoch, or sets the replica's version if no election is needed. Requires: the queue has
+  // just been created. A recovered replica follows later, and is not verified either.
   void begin_epoch(LocalQueue& hosted, const broker::QueueDefinition& definition, const Now& now, HostEffects effects);
-  // Requires: the queue is a candidate.
+  // Continues the queue's election. Requires: the queue is a candidate.
   void step_election(LocalQueue& hosted, const Now& now, HostEffects effects);
-  // Ends the queue's election, if it has one.
+  // Ends the queue's election, if one is in progress.
   void end_election(LocalQueue& hosted);
   // Returns the candidates whose merge has fetched a batch since the last call. The caller must apply these batches.
   std::vector<QueueId> take_merging() { return std::exchange(merging_, {}); }
@@ -67,7 +67,7 @@ class QueueElections {
   // Notes that an out-of-sync mirror is being promoted to owner. Its election may still find a former mirror with the
   // missing messages, so they count as lost only when the queue serves.
   void on_unsynced_promotion(QueueId id);
-  // Records these messages as lost, if there are any. Requires: the queue serves.
+  // Records the messages that the promoted mirror lacks as lost, if there are any. Requires: the queue is serving.
   void report_unsynced_promotion(QueueId id);
   // Call when the queue is deleted, or gets an owner on another node.
   void forget_promotion(QueueId id) { lacking_at_promotion_.erase(id); }

@@ -80,7 +80,7 @@ class QueueGate {
  private:
   // A queue that is not serving, or was not at its last update().
   struct Wait {
-    broker::QueuePhase phase = broker::QueuePhase::serving;  // in which the commands were held
+    broker::QueuePhase phase = broker::QueuePhase::serving;  // the phase in which the commands were held
     Instant ends_at = kNever;                                // when the wait ends; kNever: it has already ended
     std::vector<broker::AddressedCommand> commands = {};
     std::vector<ChunkReply> chunks = {};  // at most those that the queue has requested
@@ -97,7 +97,7 @@ class QueueGate {
   broker::RemovalRecorder& removals_;
   const Thresholds& thresholds_;
   FlatMap<QueueId, Wait> waits_;
-  std::int64_t held_bytes_ = 0;  // of the unnumbered publishes in waits_
+  std::int64_t held_bytes_ = 0;  // total size of the unnumbered publishes in waits_
   std::vector<ChunkReply> released_chunks_;
 };
 

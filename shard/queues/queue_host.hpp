@@ -110,7 +110,7 @@ class QueueHost {
   void create(const broker::QueueDefinition& definition, const Now& now,
               std::optional<broker::QueueContents> contents = {});
   // Loads recovered contents into a queue or mirror that was just created, or else into a new mirror. Requires: the
-  // catalog has the queue, and the shared bodies are restored.
+  // catalog contains the queue, and the shared bodies are restored.
   void restore(broker::RecoveredQueue recovered, const Now& now);
   // Applies changes of policies and peers to as many queues as the step's work budget allows. Every other queue catches
   // up before its next input, or in a later call. end_batch() must follow.
@@ -192,7 +192,7 @@ class QueueHost {
   // Whether this shard owns the queue, but has not finished the election that checks whether its replica is the most
   // recent.
   bool is_candidate(QueueId id) const { return find(id) != nullptr && find(id)->candidate() != nullptr; }
-  // Returns the stamp and trust level of this shard's replica of the queue, or nothing if the shard hosts no replica.
+  // Returns the version and trust level of this shard's replica of the queue, or nothing if the shard hosts no replica.
   std::optional<broker::ReplicaState> replica_state(QueueId id) const;
   // Whether this shard owns the queue, and deleting the queue and this node's data would lose none of its messages.
   bool is_known_empty(QueueId id) const;
@@ -206,7 +206,7 @@ class QueueHost {
   // If this shard owns the queue, turns it into a mirror without an owner: its messages are kept, but neither expire
   // nor are delivered. The queue need not exist in the catalog. A later reconcile() turns the mirror back into a queue.
   void keep_as_replica(const broker::QueueDefinition& definition, HostEffects effects);
-  // Marks this shard's replica as damaged, because its stamp comes from a discarded generation and proves nothing in
+  // Marks this shard's replica as damaged, because its version comes from a discarded generation and proves nothing in
   // the current one. An owned queue becomes a mirror; reconcile() must follow.
   void mark_damaged(const broker::QueueDefinition& definition, HostEffects effects);
   // Takes the divergent messages out of this shard's queue or mirror. If there are any, the remaining contents become a
@@ -267,7 +267,7 @@ class QueueHost {
   // needed only for dead-lettering are not read while paging is behind, because they would fill the memory of the
   // target queues.
   void request_chunks(std::vector<broker::ChunkRequest>& loads, bool paging_is_behind = false);
-  // The messages of the queue or mirror here; null: neither is.
+  // Returns the messages of this shard's queue or mirror, or null if it hosts neither.
   const broker::QueueMessages* messages_of(QueueId id) const {
     const LocalQueue* hosted = find(id);
     return hosted == nullptr ? mirrors_.find(id) : &hosted->paged.messages;
@@ -298,7 +298,7 @@ class QueueHost {
   const QueueStatistics& statistics() const { return statistics_; }
   // Requires: this shard owns the queue.
   const broker::Queue& queue(QueueId id) const { return *(*queues_.find(id))->queue; }
-  // Calls visit(QueueId) for queues and mirrors, in no certain order.
+  // Calls visit(QueueId) for queues and mirrors, in no particular order.
   template <class Visit>
   void for_each(Visit&& visit) const {
     queues_.for_each([&](QueueId id, const std::unique_ptr<LocalQueue>&) { visit(id); });
@@ -390,10 +390,10 @@ class QueueHost {
   // Shortens deduplication windows until the keys fit their threshold.
   void evict_keys(const Now& now);
   void check_preferred_owner(LocalQueue& hosted, const Now& now);
-  // The messages of the queue or mirror here; null: neither is.
+  // Returns the messages of this shard's queue or mirror, or null if it hosts neither.
   broker::PagedMessages* find_paged(QueueId id);
-  // Moves the contents out and erases the queue. If the catalog does not have the queue any more, its consumers are
-  // cancelled. Requires: the queue is here.
+  // Moves the contents out and erases the queue. If the queue is no longer in the catalog, its consumers are cancelled.
+  // Requires: this shard owns the queue.
   broker::QueueContents take_contents(QueueId id, HostEffects effects);
 
   const broker::Catalog& catalog_;

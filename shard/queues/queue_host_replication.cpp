@@ -21,8 +21,8 @@ bool is_marked_down(const broker::Catalog& catalog, NodeId self) {
 }
 
 // A mirror of a classic queue may lose its place to an empty one while its node is paused or restarts. Until another
-// mirror is in sync, its copy is the only one besides the owner's, and the next election may need it. The catalog says
-// so, except for a mirror that has lost its place before the feature kRetainedReplicas.
+// mirror is in sync, its replica is the only one besides the owner's, and the next election may need it. The catalog
+// says so, except for a mirror that has lost its place before the feature kRetainedReplicas.
 bool may_be_needed(const mirror::Mirror& former, const broker::QueueDefinition& queue, NodeId self) {
   if (queue.retained->has(self)) return true;
   return former.replica().trust != broker::Trust::damaged && former.replica().version.epoch && !queue.has_members() &&
@@ -53,8 +53,8 @@ void QueueHost::reconcile(const broker::QueueDefinition& definition, NodeId self
     reconcile_as_mirror(definition, self, is_here, effects);
 }
 
-// Before this process is registered, its catalog may be outdated. So it keeps every copy then, also of a queue that
-// does not list it as a mirror.
+// Before this process is registered, its catalog may be outdated. So it keeps every replica until then, even of a queue
+// that does not list it as a mirror.
 void QueueHost::reconcile_as_mirror(const broker::QueueDefinition& definition, NodeId self, bool was_owner,
                                     HostEffects effects) {
   const QueueId id = definition.ref.id;
@@ -160,7 +160,7 @@ void QueueHost::apply_merge_batch(QueueId id, const Now& now, HostEffects effect
   mark_dirty(merged);
 }
 
-// ---- retained copies ----
+// ---- retained replicas ----
 
 void QueueHost::set_open_repairs(mirror::OpenRepairs repairs) {
   for (const QueueId id : elections_.set_open_repairs(std::move(repairs))) {
@@ -189,7 +189,7 @@ const mirror::Replicator* QueueHost::replicator(QueueId id) const {
 void QueueHost::update_replicator(LocalQueue& hosted, const broker::QueueDefinition& definition, HostEffects effects) {
   std::unique_ptr<mirror::Replicator>& replicator = hosted.replicator;
   if (definition.mirrors.empty() && (replicator == nullptr || !replicator->has_pending())) {
-    // No batches are counted from now on, so the stamp must be above all that a former mirror can have.
+    // No batches are counted from now on, so the version must be above all that a former mirror can have.
     if (replicator != nullptr && hosted.candidate() == nullptr)
       hosted.take_version(replicator->last_batch_index() + 1, effects.wal);
     if (replicator != nullptr) hosted.has_lost_mirror = replicator->has_had_complete_mirror();

@@ -20,7 +20,7 @@ void QueueHost::restore(broker::RecoveredQueue recovered, const Now& now) {
   broker::QueueContents contents = broker::load_contents(std::move(recovered), paged.messages.levels(), now);
   if (LocalQueue* hosted = find(id)) {
     broker::check_keys(contents, catalog_.queue(id)->history->last_split_epoch);
-    // Without an election, the queue has taken the stamp of its epoch already.
+    // Without an election, the replica already has the version of its epoch.
     if (hosted->candidate() == nullptr) contents.replica = hosted->replica;
     hosted->load(std::move(contents), catalog_.queue(id)->history->last_split_epoch);
     schedule(*hosted);
@@ -104,7 +104,7 @@ bool QueueHost::flush_range(QueueId id, const SegmentRange& span, std::size_t by
   });
   if (!is_here) job.erased_queues.push_back(id);
   if (is_complete) paging_.key_blocks().update(id, keys, span.keys, now, job);
-  // Not the present stamp: the WAL may still lose the later messages that it covers.
+  // Not the current version: the WAL may still lose the later messages that it covers.
   if (is_here && is_complete && span.replica) job.replica_states.push_back({id, *span.replica});
   return is_complete;
 }

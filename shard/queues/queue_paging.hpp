@@ -36,7 +36,7 @@ class QueuePaging {
     const std::size_t counted = lists_.ready_large_body_bytes;
     return lists_.ready.total() - counted + std::min(counted, large_body_bytes_);
   }
-  // Footprints of all messages in memory.
+  // The total footprint of all messages in memory.
   std::size_t memory_bytes() const { return lists_.ready.total() + lists_.unacked.total(); }
   // By how much ready messages exceed their memory limit.
   std::size_t ready_excess_bytes() const { return ready_bytes() - std::min(ready_bytes(), thresholds_.ready_bytes); }

@@ -12,8 +12,8 @@ namespace {
 // The new log counts as complete after this time.
 constexpr Instant kNewLogTimeout_ms = 10'000;
 
-// A stamp from a discarded epoch may be higher than the winner's, but says nothing about the winner's messages. The
-// copy must count as damaged, or it could win an election.
+// A version from a discarded epoch may be higher than the winner's, but says nothing about the winner's messages. The
+// replica must count as damaged, or it could win an election.
 bool has_divergent_version(const DivergentQueue& queue, const broker::ReplicaState& state) {
   return state.version.epoch && queue.is_divergent(broker::first_position(state.version.epoch));
 }
@@ -70,14 +70,15 @@ void QueueReconciler::restore(broker::RecoveredQueue recovered, const Now& now, 
   if (catalog_.queue(id)->is_delayed()) replace_lost_reading(recovered, now);
   queues_.restore(std::move(recovered), now);
   if (has_role) return;
-  // This node is neither the owner nor a mirror any more. The copy is dropped unless it may still be needed.
+  // This node is neither the owner nor a mirror any more. The replica is dropped unless it may still be needed.
   wal_tracker_.mark_changed(id);
   queues_.reconcile(*catalog_.queue(id), settings_.identity.self, now, effects);
 }
 
-// Adds entries for the copies of which recovery has found no record. Without one, such a copy would start like that of
-// a new queue, which is known to have missed nothing. But damage may have taken every record, so it counts as damaged.
-// And a mirror that is still in its first in-sync set may come from an old snapshot, so it counts as unverified.
+// Adds entries for the replicas of which recovery has found no record. Without one, such a replica would start like
+// that of a new queue, which is known to have missed nothing. But damage may have taken every record, so it counts as
+// damaged. And a mirror that is still in its first in-sync set may come from an old snapshot, so it counts as
+// unverified.
 void QueueReconciler::add_lost_replicas(std::vector<broker::RecoveredQueue>& recovered) const {
   const auto id_of = [](const broker::RecoveredQueue& queue) { return queue.meta.queue; };
   const std::size_t found = recovered.size();
@@ -127,7 +128,7 @@ void QueueReconciler::reconcile(QueueId id, const Now& now, HostEffects effects)
   if (queue->owner == self || queue->mirrored_by(self) || queues_.has_any(id))
     queues_.reconcile(*queue, self, now, effects);
   if (auto early = recovered_early_.extract(id)) {
-    // Without the former definition, it is unknown whether the stamp is one of a discarded generation.
+    // Without the former definition, it is unknown whether the version is one of a discarded generation.
     early.mapped().replica.trust = broker::Trust::damaged;
     restore(std::move(early.mapped()), now, effects);
   }

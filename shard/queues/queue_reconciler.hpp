@@ -77,7 +77,7 @@ class QueueReconciler {
   struct GenerationChange {
     Epoch last_epoch;  // the last epoch of the discarded log; this node reports it to the controller
     Instant deadline_ms = kNever;
-    std::vector<QueueOwnership> undeclared = {};  // queues here that the catalog does not have yet
+    std::vector<QueueOwnership> undeclared = {};  // hosted queues that the catalog does not contain yet
   };
 
   bool is_on_this_shard(const broker::QueueDefinition& queue) const {

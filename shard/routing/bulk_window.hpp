@@ -62,7 +62,7 @@ class BulkWindow {
 
   struct HeldItems {
     Ring<Item> items;
-    std::int64_t bulk_bytes = 0;  // of the items
+    std::int64_t bulk_bytes = 0;  // the total over `items`
   };
   struct ExpectedCredit {
     std::int64_t bytes = 0;

@@ -35,13 +35,13 @@ class EndingQueues {
  private:
   using Publishes = std::vector<broker::Enqueue>;
 
-  // Removes the publishes to a queue that has some.
+  // Removes and returns the kept publishes to a queue. Requires: there is at least one.
   Publishes take(QueueId queue);
 
   const broker::Catalog& catalog_;
   const Thresholds& thresholds_;
   broker::RemovalRecorder& removals_;
-  std::map<QueueId, Publishes> kept_;  // none is empty
+  std::map<QueueId, Publishes> kept_;  // no list is empty
   std::size_t kept_bytes_ = 0;
 };
 

@@ -1,4 +1,4 @@
-// Finds the shard and node of a message's receiver, and answers for receivers that are gone or given up.
+// Finds the shard and node of a message's receiver, and answers for receivers that are gone or considered failed.
 #pragma once
 
 #include "shard/pending_messages.hpp"
@@ -26,8 +26,8 @@ class Forwarder {
   // Sends a command to the owner of its queue, leaving `addressed` moved-from. Requires: the queue is not on this
   // shard.
   void forward(broker::AddressedCommand& addressed);
-  // Sends the pending replication messages. Skips nodes that are down and given up: the owner starts a new replication
-  // when they are back.
+  // Sends the pending replication messages. Skips nodes that are down and considered failed: the owner starts a new
+  // replication when they are back.
   void send_replication();
   // Delivers the pending session messages that are for this shard's sessions, and forwards the rest.
   void deliver_session_messages();

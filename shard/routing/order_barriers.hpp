@@ -109,7 +109,7 @@ class OrderBarriers {
   Instant wait_limit_ms_;
   const Thresholds& thresholds_;
   std::map<QueueId, Hold> barriers_;
-  Instant first_deadline_ms_ = kNever;  // no barrier expires earlier
+  Instant first_deadline_ms_ = kNever;  // lower bound for the deadlines of all barriers
   std::vector<broker::AddressedCommand> released_;
   std::vector<broker::RouteAbandoned> abandoned_;
   std::size_t held_bytes_ = 0;

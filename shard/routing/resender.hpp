@@ -96,7 +96,7 @@ class Resender {
     SessionRef publisher;
     broker::ChannelRef channel;
     std::uint64_t sequence = 0;  // the publisher's confirm sequence number; 0: no confirm was requested
-    Epoch first_sent_in;         // none: it has only been held
+    Epoch first_sent_in;         // none: the publish has only been held, and never sent
     bool redelivered = false;
     broker::PublishOrigin origin = broker::PublishOrigin::client;
     bool needs_wal = false;
@@ -107,7 +107,7 @@ class Resender {
     QueueRef queue;  // with the epoch of `owner`
     ShardAddress owner;
     std::uint64_t first = 1;      // the number of kept[0]
-    Ring<KeptPublish> kept = {};  // not empty; the first one is not answered
+    Ring<KeptPublish> kept = {};  // never empty; the first publish is unanswered
     Instant expires_at = kNever;
     bool is_held = false;
 
@@ -142,7 +142,7 @@ class Resender {
   FlatMap<QueueId, Instant> unnumbered_at_;
   std::int64_t kept_bytes_ = 0;  // size of the kept publishes of all producers
   bool has_freed_ = false;
-  Instant deadline_ = kNever;  // no producer expires earlier
+  Instant deadline_ = kNever;  // lower bound for the `expires_at` of all producers
 };
 
 }  // namespace warren::shard

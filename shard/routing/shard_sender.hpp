@@ -35,7 +35,7 @@ class ShardSender {
         bulk_window_bytes_(bulk_window_bytes),
         peer_batch_bytes_(peer_batch_bytes) {}
 
-  // Must be called at the start of a step of the shard. `generation`: that of its catalog.
+  // Must be called at the start of a step of the shard. `generation`: the generation of the shard's catalog.
   void begin_step(Instant now, std::uint64_t generation) {
     now_ms_ = now;
     generation_ = generation;
@@ -139,7 +139,7 @@ class ShardSender {
   void append_item(std::vector<Item>& list, std::type_identity_t<Item>&& item);
   // Charges bytes of publishes to the window. Their publisher may have to wait for the destination.
   void use_credit(ShardAddress to, std::int64_t bytes);
-  // Requires: the node is another one.
+  // Returns the bulk window for the link to `node`. Requires: `node` is not this node.
   BulkWindow& bulk_window(NodeId node) { return bulk_windows_.try_emplace(node, bulk_window_bytes_).first->second; }
   // Accounts for bulk and publish bytes that are being sent to another node, and returns the batch to add them to.
   ShardBatch& on_sent(ShardAddress to, BulkWindow& window, std::int64_t bulk_bytes, std::int64_t publish_bytes);

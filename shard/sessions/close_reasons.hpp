@@ -1,4 +1,4 @@
-// Why a node closes its clients, with the texts of connection.close (docs/reference/conformance.md, 8.1).
+// The reasons for which a node closes client connections, as sent in connection.close.
 #pragma once
 
 #include <optional>

@@ -244,7 +244,7 @@ void SessionHost::execute(const DeleteAbandonedQueues&) {
     catalog.for_each_queue(vhost.id, [&](const broker::QueueDefinition& queue) {
       const SessionRef& owner = queue.exclusive_owner;
       if (!queue.exclusive() || owner.node != settings_.identity.self || owner.shard != settings_.shard) return;
-      // A session gives up its queues when it begins to close, and never moves to another shard before that.
+      // A session releases its exclusive queues when it begins to close, and never moves to another shard before that.
       const Session* found = session(owner.id);
       if (found == nullptr || !found->session_state().owns_exclusive_queues) ended.insert(owner);
     });

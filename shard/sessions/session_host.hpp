@@ -106,7 +106,7 @@ class SessionHost {
   void inspect(const Visit& visit) const {
     sessions_.for_each([&](SessionId, const std::unique_ptr<SessionEntry>& entry) { visit(entry->session); });
   }
-  // Null: the session is not here.
+  // Returns null if the session is not on this shard.
   const Session* session(SessionId id) const {
     const std::unique_ptr<SessionEntry>* entry = sessions_.find(id);
     return entry == nullptr ? nullptr : &(*entry)->session;
@@ -122,14 +122,15 @@ class SessionHost {
     return turns_.idle() && context_.unfinished_commits.empty() && context_.ended_consumers.empty() &&
            !context_.provisional.is_due(context_);
   }
-  // `is_behind`: the queues have not yet taken the commands of earlier steps. Sessions then keep their surplus, because
-  // commands may cost far more than their price, and other clients would wait behind all of them.
+  // Gives the sessions with leftover work their turns. `is_behind`: the queues have not yet processed the commands of
+  // earlier steps. Sessions then keep their deferred commands, because commands may cost far more than estimated, and
+  // other clients would wait behind all of them.
   void run_turns(bool is_behind);
   // Ends the step of every session that has had input since the last call. Returns false if there was no such session.
   bool end_steps();
-  // The client events that sessions have produced for amq.rabbitmq.event. The shard must take them in each step.
   // Whether any session has served a user since the last call.
   bool take_served_user() { return std::exchange(context_.has_served_user, false); }
+  // The client events that sessions have produced for amq.rabbitmq.event. The shard must take them in each step.
   std::vector<broker::session::ClientEvent>& events() { return context_.events; }
   // Stops attributing outgoing commands to a session, until a session receives input again. If the previous sender has
   // sent more commands than one step can process, the surplus is deferred to its later turns.
@@ -205,7 +206,7 @@ class SessionHost {
     bool reading = true;               // as last reported to the driver
     bool dirty = false;                // has had input since its last end_step()
     bool closing = false;              // CloseSocket was emitted
-    std::uint8_t paused_checks = 0;    // by check_paused_clients() in the present pause; wraps
+    std::uint8_t paused_checks = 0;    // number of check_paused_clients() calls during the current pause; wraps around
     bool is_stranger = false;          // is in strangers_
     bool aborting = false;             // CloseSocket was emitted with at_once
     // Full destinations that the session has published to; reading stops until they have room.
@@ -257,12 +258,12 @@ class SessionHost {
   std::vector<SessionId> busy_;    // sessions whose effects must be collected at the end of this step
   std::vector<SessionId> paused_;  // sessions whose sockets are not being read
   std::vector<broker::session::Output> spare_outputs_;
-  std::vector<MoveSession> moves_;  // of this step
+  std::vector<MoveSession> moves_;  // the sessions that move to another shard in this step
   IncompleteMessages incomplete_;
   std::set<QueueId> handing_over_;        // partitioned queues that had a hand-over at their last send_flushes()
   Instant repeat_flushes_at_ = kNever;    // kNever: no hand-over is in progress
   Instant check_paused_at_ = kNever;      // kNever: no session is paused
-  std::vector<SessionId> socket_checks_;  // of this step
+  std::vector<SessionId> socket_checks_;  // the sockets to check in this step
   LastResort last_resort_;
   Instant next_report_at_ = kNever;  // lower bound for the report_at of all sessions
   Turns turns_{settings_.step_units};
@@ -270,7 +271,7 @@ class SessionHost {
   std::size_t sender_commands_from_ = 0;
   bool any_dirty_ = false;
   bool refuses_clients_ = false;
-  Crowd strangers_;  // the sessions that have not logged in
+  Crowd strangers_;  // the sessions that have not authenticated yet
 };
 
 }  // namespace warren::shard

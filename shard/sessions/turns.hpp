@@ -17,7 +17,7 @@ namespace warren::shard {
 
 class Turns {
  public:
-  // `step_units`: the work of one step.
+  // `step_units`: the work budget of one step.
   explicit Turns(std::int64_t step_units) : step_units_(step_units) {}
 
   bool idle() const { return sessions_.empty(); }
@@ -61,7 +61,7 @@ class Turns {
 
   std::int64_t step_units_;
   Ring<SessionId> sessions_;
-  FlatMap<SessionId, Commands> commands_;  // commands of the sessions in sessions_
+  FlatMap<SessionId, Commands> commands_;  // the deferred commands of the sessions in sessions_
   std::size_t sessions_with_commands_ = 0;
   std::vector<broker::AddressedCommand> last_commands_;
   std::set<SessionId> awaited_;  // sessions whose deferred commands must be released before last_commands_

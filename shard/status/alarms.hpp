@@ -31,7 +31,7 @@ class Alarms {
     bool own_changed = false;
     std::vector<cluster::NodeEvent> events;
     std::vector<std::string> log;
-    LogLines faults = {};  // one for each new alarm of this node, with the figures that have caused it
+    LogLines faults = {};  // one line for each new alarm of this node, with the values that caused it
   };
 
   AlarmCauses causes;
@@ -53,7 +53,7 @@ class Alarms {
   bool set_peers(std::uint8_t alarms) { return std::exchange(peers_, alarms) != alarms; }
 
  private:
-  // A resource as last measured.
+  // The last measurement of a resource, and its limit.
   struct Level {
     std::uint64_t bytes = 0;
     std::uint64_t limit_bytes = 0;

@@ -23,8 +23,8 @@ constexpr std::size_t kUnawaitedRepairsMax = 64;
 constexpr std::size_t kSupplyBytes = 8 << 20;
 constexpr std::size_t kSupplyReadsMax = 4;
 
-// Whether messages would be given up if this read lacked them: it is for a delivery or for the catch-up of a mirror.
-// Only such a read waits for a repair.
+// Whether messages would be lost if this read lacked them: it is for a delivery or for the catch-up of a mirror. Only
+// such a read waits for a repair.
 bool needs_all_messages(const broker::ChunkRequest& load) {
   return load.is<broker::ForQueue>() || load.is<broker::ForCatchUp>();
 }
@@ -134,7 +134,7 @@ bool ChunkRepairs::step(const broker::ChunkKey& key, Repair& repair, const Now& 
           LastingFault::data_damaged,
           line(fmt::format("{} of its messages are not available from any other replica", missing->count()))));
     // The read of an unreadable chunk is repeated several times a second. Its repair stays for a whole turn, or each of
-    // these reads would ask the other copies, and be logged.
+    // these reads would ask the other replicas, and be logged.
     if (has_had_turn || !is_unreadable(repair.error)) {
       reply_to_waiting(repair, false);
       return true;
@@ -153,7 +153,7 @@ bool ChunkRepairs::step(const broker::ChunkKey& key, Repair& repair, const Now& 
   return false;
 }
 
-// The repair waits for every node that may have a copy, even one that is away: it may be the last one with these
+// The repair waits for every node that may have a replica, even one that is away: it may be the last one with these
 // messages. A joining node that is away is not awaited.
 std::vector<NodeId> ChunkRepairs::unresponsive_nodes(const broker::QueueDefinition& queue, const Repair& repair) const {
   std::vector<NodeId> unresponsive = queue.mirrors;
@@ -207,7 +207,7 @@ void ChunkRepairs::reply_to_waiting(Repair& repair, bool is_repaired) {
 }
 
 // A repair stays until its rewrite is durable, which the next call shows: the store runs one job at a time. Meanwhile
-// it answers the reads of the old chunk, and no other copy is released.
+// it answers the reads of the old chunk, and no other replica is released.
 void ChunkRepairs::take_rewrites(std::vector<broker::ChunkWrite>& rewrites) {
   const auto is_over = [&](const broker::ChunkKey& key, Repair& repair) {
     if (!repair.is_complete() || !repair.waiting.empty()) return false;
@@ -290,7 +290,7 @@ void ChunkRepairs::on(NodeId from, QueueRef queue, const mirror::RepairRequest& 
   Supply supply{queue, broker::PositionSet::from_ranges(request.ranges)};
   supply.records.begin({});
   const broker::QueueMessages* messages = host_.messages_of(queue.id);
-  // A node without a copy answers too, or the repair would wait for it.
+  // A node without a replica answers too, or the repair would wait for it.
   if (messages == nullptr) return send_supply(key, supply, effects);
   messages->for_each_in_memory([&](const broker::QueuedMessage& queued, bool) {
     supply.offer(queued.position, queued.message, queued.deadline, now);

@@ -24,7 +24,7 @@ bool all_removed(const ChunkMeta& chunk) {
   return true;
 }
 
-// Calls visit(chunk) for chunks of every level that overlap first..last.
+// Calls visit(chunk) for chunks of every priority that overlap first..last.
 template <class Visit>
 void for_each_overlapping(std::vector<ChunkMeta>& chunks, Position first, Position last, Visit&& visit) {
   for (auto priority = chunks.begin(); priority != chunks.end();) {
@@ -91,7 +91,7 @@ bool RecoveredQueues::apply(const broker::WalRecord& record, bool is_stored) {
       has_holes_ |= !is_stored;
       break;
     case broker::RecordTag::version:
-      // A copy that is marked as damaged claims nothing.
+      // A replica that is marked as damaged claims nothing.
       if (queue.holes.empty() || record.replica.trust == broker::Trust::damaged) queue.replica = record.replica;
       has_void_versions_ |= !queue.holes.empty();
       break;

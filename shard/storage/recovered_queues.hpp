@@ -41,8 +41,8 @@ class RecoveredQueues {
   // Whether some messages bypassed the WAL and never reached the store. This is not damage: the process ended between
   // the two writes, and no confirm or ack was sent for these messages.
   bool has_holes() const { return has_holes_; }
-  // Whether a stamp, which shows how recent a replica is, was ignored because it covers messages that never reached the
-  // disk (see has_holes()). The replica would otherwise claim a batch that it holds only in part.
+  // Whether a version, which shows how recent a replica is, was ignored because it covers messages that never reached
+  // the disk (see has_holes()). The replica would otherwise claim a batch that it holds only in part.
   bool has_void_versions() const { return has_void_versions_; }
   // Whether take() has dropped deduplication keys whose messages may be lost. The disk still contains these keys.
   bool has_dropped_keys() const { return has_dropped_keys_; }
@@ -61,7 +61,7 @@ class RecoveredQueues {
  private:
   struct Queue {
     broker::QueueMeta meta;
-    std::vector<broker::ChunkMeta> chunks;        // by level and first position
+    std::vector<broker::ChunkMeta> chunks;        // sorted by priority and first position
     std::vector<broker::StoredMessage> messages;  // strictly ascending by position; null message: removed
     // The messages that would break the ascending order of `messages`, because a mirror's catch-up enqueues older
     // positions after newer ones. Keeping them apart spares removals a linear search. Contains no removed messages.
@@ -69,7 +69,7 @@ class RecoveredQueues {
     broker::DeliveryCounts counts;
     broker::ReplicaState replica;
     // The messages that never reached the store; see has_holes(). No batch after a hole was acknowledged, so later
-    // stamps are ignored.
+    // versions are ignored.
     std::vector<broker::PositionRange> holes;
     std::unique_ptr<KeyReplay> keys;  // null: the queue has no deduplication keys
   };

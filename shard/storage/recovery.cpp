@@ -49,7 +49,7 @@ class Recovery {
   DiskContents take_contents();
   // Whether the contents of the WALs must be moved to the store, and read again. Either records are in the wrong WAL: a
   // shard recycles only its own, and would drop those of another shard's queue. Or this pass has drawn conclusions that
-  // a later one could not, such as that a copy is damaged: the evidence goes when the WAL is recycled.
+  // a later one could not, such as that a replica is damaged: the evidence goes when the WAL is recycled.
   bool needs_checkpoint() const { return misplaced_ || has_conclusions_; }
   bool is_misplaced() const { return misplaced_; }
   bool has_damaged_replicas() const { return has_damaged_replicas_; }
@@ -286,7 +286,7 @@ persist::IoResult Recovery::read_records() {
   // With a Raft log the log decides the ids, because all nodes must give the same ones.
   if (raft_state_.empty()) contents_.for_each_id([this](QueueId queue) { catalog_image_->reserve(queue); });
   catalog_image_->restore(catalog_);
-  // Comes before anything is erased: this version may take data of a higher level for garbage.
+  // Comes before anything is erased: this version may mistake data of a higher feature level for garbage.
   if (catalog_.feature_level() > kFeatureLevel)
     return IoError{persist::IoErrorKind::foreign,
                    "recovery: " + outdated_node_text("this node", kFeatureLevel, catalog_.feature_level())};
@@ -362,9 +362,9 @@ void Recovery::discard_raft_log() {
       "recovery: definitions may be missing; this node is waiting to receive them from its peers, or for force_boot");
 }
 
-// It is unknown whose records the damage has taken, so no copy here may win an election by its stamp. A node that has
-// never had a peer has no copies; it stores no conclusion, and reports its damage at each start until the WAL has
-// passed it.
+// It is unknown whose records the damage has destroyed, so no local replica may win an election by its version. A node
+// that has never had a peer has no replicas; it stores no conclusion, and reports its damage at each start until the
+// WAL has passed it.
 void Recovery::mark_replicas_damaged() {
   if (catalog_.counters().node <= NodeId(1) && !has_other_members(raft_state_) && !identity_.has_had_peers) return;
   for (RecoveredShard& shard : recovered_shards_)
@@ -387,8 +387,8 @@ WalProgress Recovery::progress_at_end(std::uint32_t shard, const persist::WalTai
 
 // The store's record of the messages that bypassed the WAL (WalProgress::stored_lsn) must fit the WAL that this process
 // continues. If it is beyond the end, new writes get the LSNs of lost ones, and the next recovery would take their
-// messages for stored. If it is before a hole, the next recovery would find that hole again, and ignore the stamps that
-// this process writes after it.
+// messages for stored. If it is before a hole, the next recovery would find that hole again, and ignore the versions
+// that this process writes after it.
 persist::IoResult Recovery::reset_progress() {
   StoreJob job;
   for (const auto& [shard, tail] : tails_)
@@ -515,8 +515,8 @@ void Recovery::erase_garbage() {
 }
 
 // Notes which mirrors were in sync with the damaged classic queues that this node owned. The new process empties that
-// set, but its election must know which mirror can replace the copy here. Only a disc node that has kept its Raft log
-// has a complete catalog.
+// set, but its election must know which mirror can replace the local replica. Only a disc node that has kept its Raft
+// log has a complete catalog.
 void Recovery::note_last_in_sync(RecoveredShard& shard) const {
   if (!raft_state_.contains(raft::record_key(RaftStateTag::applied))) return;
   for (const broker::RecoveredQueue& recovered : shard.queues) {

@@ -4,8 +4,8 @@
 //
 //   meta    "checkpoint" shard (4)                    segment, LSN
 //   catalog see broker/catalog/codec and cluster/controller/raft_state; also definitions_seq: 8 bytes, big-endian
-//   queues  queue (8)                                 next position, levels, per level: last delivered position
-//   chunks  queue (8), level (1), first position (8)  last - first, messages, body bytes, deadlines (0 or 1), removed
+//   queues  queue (8)                                 next position, priorities, per priority: last delivered position
+//   chunks  queue (8), priority (1), first pos. (8)   last - first, messages, body bytes, deadlines (0 or 1), removed
 //                                                     positions as count and words of bits (8 bytes, big-endian);
 //                                                     if it has shared bodies: count, each id minus the previous one
 //   bodies  the same key                              per message: position minus the previous one, deadline plus one

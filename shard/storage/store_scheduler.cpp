@@ -19,7 +19,7 @@ constexpr Instant kDefinitionsWait_ms = 50;
 constexpr std::size_t kDefinitionsPerJob = 500;
 // While a segment is flushed, one job visits at most this number of its queues.
 constexpr std::size_t kQueuesPerJobMax = 5000;
-// The store learns of a sync of the WAL after this time at the latest. Until then, a crash followed by damage to the
+// The store learns of a fsync of the WAL after this time at the latest. Until then, a crash followed by damage to the
 // last write looks like a write that was never finished.
 constexpr Instant kProgressWait_ms = 1000;
 constexpr Instant kRetry_ms = 250;

@@ -55,7 +55,7 @@ void WalTracker::ensure_buffer() {
 
 bool WalTracker::needs_sync() const {
   if (has_durable_definitions_ || !confirms_.empty()) return true;
-  // Replication waits for writes with a stamp, and the store for those that must precede its next job.
+  // Replication waits for writes with a version, and the store for those that must precede its next job.
   return !records_.versions().empty() || records_.must_precede_store();
 }
 

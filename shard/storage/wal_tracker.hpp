@@ -33,7 +33,7 @@ struct SegmentRange {
   Position first = 0;  // 0: the segment contains no enqueue for this queue
   Position last = 0;
   std::optional<broker::ReplicaState> replica =
-      {};                           // the replica state in the queue's last stamp record in the segment
+      {};                           // the replica state in the queue's last version record in the segment
   broker::PositionRange keys = {};  // covers the deduplication keys that the segment adds or forgets
 };
 using SegmentRanges = FlatMap<QueueId, SegmentRange>;
@@ -55,7 +55,7 @@ struct RecoveredWal {
 };
 
 // The shard's side of its WAL, without any I/O. During a step, queues and the controller write to records(). At its end
-// the shard passes take_write() to the driver, which later reports the sync with on_durable(). A write passes three
+// the shard passes take_write() to the driver, which later reports the fsync with on_durable(). A write passes three
 // stages:
 // - taken: the write was passed to the driver. It counts against the limit of unsynced bytes.
 // - synced: the write is fsynced to the WAL. That is enough for definitions.
@@ -110,7 +110,7 @@ class WalTracker {
   WriteNumber durable_write() const {
     return direct_writes_.empty() ? synced_write_ : std::min(synced_write_, direct_writes_.front().write - 1);
   }
-  // The same for each queue. Valid until the next call of a function that is not const.
+  // Like durable_write(), for each queue. Valid until the next call of a non-const function.
   broker::DurableWrites durable_writes() const { return {synced_write_, &first_unstored_}; }
   // Whether a WAL write that must precede the next store job still awaits its fsync (see must_precede_store()).
   bool holds_up_store() const { return synced_write_ < last_before_store_; }
@@ -233,7 +233,7 @@ class WalTracker {
   bool was_busy_ = false;
   std::vector<broker::AddressedEvent> confirms_;  // the confirms for the records being collected now
   std::vector<QueueId> queues_of_confirms_;       // parallel to confirms_
-  broker::PendingConfirms pending_confirms_;      // those that wait only for an fsync
+  broker::PendingConfirms pending_confirms_;      // the confirms that wait only for an fsync
   // The confirms of queues that wait for the store, and later ones that must not overtake them. No list is empty.
   std::map<QueueId, broker::PendingConfirms> held_confirms_;
   std::deque<Segment> segments_;  // the full segments, oldest first

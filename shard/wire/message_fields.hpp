@@ -61,7 +61,7 @@ enum class WireTag : std::uint8_t {
   replication_batch_referring = 109,
   enqueue_of_transaction = 110,
   mirror_keys = 111,
-  // 64 and 65 were the next two without their vhost.
+  // 64 and 65 are retired, and must not be reused.
   direct_reply = 67,
   reply_consumer_check = 68,
   reply_consumer_status = 66,

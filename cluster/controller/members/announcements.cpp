@@ -196,7 +196,7 @@ bool Announcements::has_left(const ClusterView& view, Instant now) const {
 
 // ---- both ----
 
-// The level rises when the last member announces a higher one.
+// The feature level rises when the last member announces a higher one.
 void Announcements::log_new_level(const ClusterView& view, StepEffects& effects) {
   const FeatureLevel level = view.catalog.feature_level();
   if (level <= known_level_ || std::exchange(known_level_, level) == 0) return;

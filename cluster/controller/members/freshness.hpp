@@ -41,7 +41,7 @@ class Freshness {
   explicit Freshness(const DetectorSettings& settings) : lease_ms_(kRoundTripMax_ms + 3 * settings.heartbeat_ms) {}
 
   void step(const FreshnessReceived& input, const ClusterView& view, Instant now, StepEffects& effects);
-  // Must also follow every batch of applied entries.
+  // Must also be called after every batch of applied entries.
   void step(const Update& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const NodesChanged& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const LogReplaced& input, const ClusterView& view, Instant now, StepEffects& effects);
@@ -52,7 +52,7 @@ class Freshness {
   Instant current_until() const { return current_until_; }
   // Whether the lease had expired at the last step.
   bool is_stale() const { return stale_since_ != kNever; }
-  // Whether the definitions have not been known to be current for the wait limit.
+  // Whether the lease has been expired for at least the wait limit.
   bool is_stale_for_long() const { return is_stale_for_long_; }
   // Returns the time from which `peer` must know that its definitions may be stale, unless it has applied an entry that
   // this node applied at `applied_at`.
@@ -92,7 +92,7 @@ class Freshness {
   Instant current_until_ = kNever;
   Instant stale_since_ = kNever;  // when this node noticed that the lease had expired; kNever: it is valid
   bool is_stale_for_long_ = false;
-  bool has_logged_ = false;  // that the definitions may be stale
+  bool has_logged_ = false;  // a warning about stale definitions has been logged
 };
 
 }  // namespace warren::cluster

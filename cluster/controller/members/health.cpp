@@ -15,7 +15,7 @@ namespace {
 
 // A disk is unhealthy only if it takes this many times as long as those of the other nodes.
 constexpr std::uint64_t kTimesSlower = 5;
-// Syncs below this time never count as slow: they do not hold up a queue by much, however fast the other disks are.
+// Fsyncs below this time never count as slow: they do not hold up a queue by much, however fast the other disks are.
 constexpr std::uint64_t kSlowSync_us = 10'000;
 // How long a disk must be slow, and how long a node must be better, before that is proposed.
 constexpr Instant kSlowFor_ms = 3000;
@@ -24,7 +24,7 @@ constexpr Instant kHandOverEach_ms = 2000;
 // A wait of one disk excuses waits of the other ones. Its weight falls to zero in this time, which spans the quiet
 // seconds between the bursts of a busy device.
 constexpr Instant kWaitCountsFor_ms = 10'000;
-// A commit of the store waits for the device several times, whereas the other nodes may only time one sync of the WAL.
+// A store commit waits for the device several times, whereas the other nodes may only time one WAL fsync.
 constexpr std::uint64_t kRequestsPerCommit = 3;
 // A busy device may delay only some of the nodes that share it. So several disks that wait get this long to answer.
 constexpr std::uint32_t kSharedWaitMax_ms = 10'000;
@@ -70,9 +70,9 @@ NodeHealth disk_health(NodeId node, const std::vector<NodeDisk>& disks, const Cl
   for (const auto& [other, status, recent_wait_ms] : disks) {
     if (other == node) continue;
     waits_us.push_back(std::max(std::uint64_t{recent_wait_ms} * 1000, std::uint64_t{status.sync_us}));
-    // The speed of a disk that has not synced recently is unknown.
+    // The speed of a disk that has not fsynced recently is unknown.
     if (status.sync_us == 0) continue;
-    // On a device that stalls now and then, a busy node does most of its syncs between the stalls, whereas an idle one
+    // On a device that stalls now and then, a busy node does most of its fsyncs between the stalls, whereas an idle one
     // probes during them. Their medians alone would make the idle node look slow.
     syncs_us.push_back(waits_us.back() >= kStall_us ? waits_us.back() : status.sync_us);
   }

@@ -101,8 +101,9 @@ void Liveness::step(const NodesChanged&, const ClusterView& view, Instant now, S
 void Liveness::step(const SignOfLife& input, const ClusterView& view, Instant now, StepEffects& effects) {
   outages_.on_sign_of_life(input.node);
   step(MessageReceived{input.node}, view, now, effects);
-  // Only a message ends the silence. The detector also gives a new chance to a node that is marked as up, but one that
-  // reaches only the leader achieves that again and again, and its clients here would wait without a limit.
+  // Only a message from the node ends its unresponsive period. The detector also resets its timer for a node that is
+  // marked as up, but a node that reaches only the leader is marked as up again and again, and clients here would wait
+  // for it forever.
   unreachable_since_.erase(input.node);
 }
 
@@ -209,9 +210,9 @@ void Liveness::find_out_of_step(const ClusterView& view, Instant now) {
   });
 }
 
-// Finds nodes that will not return. One that the catalog still lists as running is not given up while its queues may
-// fail over, or the publishes that wait for them would be dropped just before that. On busy disks, a majority can
-// need several seconds to elect a leader and commit.
+// Finds nodes that will not return. A node that the catalog still lists as running is not considered failed while its
+// queues may fail over, or the publishes that wait for them would be dropped just before that. On busy disks, a
+// majority can need several seconds to elect a leader and commit.
 void Liveness::find_lost_peers(const ClusterView& view, Instant now) {
   const bool may_fail_over = view.allows(broker::Activity::fail_over) || view.may_regain_quorum();
   std::erase_if(absent_since_, [&](const auto& entry) { return view.catalog.node(entry.first) == nullptr; });

@@ -87,7 +87,8 @@ class Liveness {
   const Outages& outages() const { return outages_; }
   const PeerStatuses& peer_statuses() const { return peer_statuses_; }
   bool is_disc_alive() const { return is_disc_alive_; }
-  // Until when clients may be unable to declare a queue, or have had no time to, for lack of a disc node.
+  // Returns the time until which the absence of a disc node excuses clients from declaring a queue: the end of that
+  // absence, plus time to reconnect.
   Instant declarations_impossible_until() const {
     constexpr Instant kReconnect_ms = 5000;
     if (!disc_node_missed_at_) return 0;

@@ -54,8 +54,8 @@ ForwardResult forward_result(ProposalSeq seq, const raft::ProposalResult& result
   return {seq, ForwardResult::Outcome::unknown};
 }
 
-// After a forced recovery, a node that is cut off may serve its own copy of a mirrored queue, whose consumers this side
-// never sees.
+// After a forced recovery, a node that is cut off may serve its own replica of a mirrored queue, whose consumers this
+// side never sees.
 bool may_have_second_owner(QueueId id, const broker::Catalog& catalog) {
   const broker::QueueDefinition* queue = catalog.queue(id);
   if (queue == nullptr || !queue->history->last_split_epoch) return false;

@@ -64,7 +64,7 @@ bool has_applied(NodeId node, raft::Index index, const Revocations::AppliedByPee
   return status != nullptr && status->generation == view.generation.id && status->last_applied.index >= index;
 }
 
-// A refused connection alone is no proof that the process has ended, and nor is silence.
+// Neither a refused connection nor a lack of messages proves that the process has ended.
 bool may_serve_clients(const broker::NodeDefinition& node, const ClusterView& view) {
   if (node.id == view.identity.self || node.kind == broker::NodeKind::witness || node.incarnation == 0) return false;
   if (node.running || node.may_return) return true;

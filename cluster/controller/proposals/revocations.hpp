@@ -13,7 +13,7 @@
 
 namespace warren::cluster {
 
-// Whether the command may take a login or a permission from someone. `catalog`: before the command.
+// Whether the command may revoke a user's credentials or permissions. `catalog` is the state before the command.
 bool revokes_access(const broker::Command& command, const broker::Catalog& catalog);
 
 class Revocations {
@@ -23,10 +23,10 @@ class Revocations {
 
   // Holds the successful reply to a command that this node has applied at `index`.
   void add(AdminReply reply, raft::Index index, Instant now) { held_.push_back({std::move(reply), index, now}); }
-  // Appends the replies that need wait no longer. One becomes an error if a node that may be running has not applied
-  // the command after net_ticktime, or has been down for that long.
+  // Appends the replies that no longer need to wait. A reply becomes an error if a node that may be running has not
+  // applied the command after net_ticktime, or has been down for that long.
   void release(const AppliedByPeer& applied, const ClusterView& view, Instant now, std::vector<AdminReply>& replies);
-  // Fails all held commands, because this node has discarded the log that has them.
+  // Fails all held commands, because this node has discarded the log that contains them.
   void on_log_dropped(std::vector<AdminReply>& replies);
 
  private:

@@ -1,4 +1,4 @@
-// Texts of alarms for log lines and operators.
+// Formats alarms for log lines and operators.
 #pragma once
 
 #include <cstdint>

@@ -6,11 +6,11 @@
 namespace warren::cluster {
 namespace {
 
-// The time of a larger sync says more about the load than about the disk.
+// The duration of a larger fsync says more about the load than about the disk.
 constexpr std::uint64_t kSmallSyncBytesMax = 256 << 10;
 // A busy disk is not a hung one, as long as it writes this much.
 constexpr std::uint64_t kBytesPerMicrosecondMin = 10;
-// Without a sync for this time, the speed of the disk is unknown.
+// Without an fsync for this time, the speed of the disk is unknown.
 constexpr DiskMeter::Time kSamplesExpireAfter = 3'000'000;
 // An operation that takes this long hangs, even if the disk answers other ones.
 constexpr DiskMeter::Time kOperationMax = 10'000'000;
@@ -44,7 +44,7 @@ DiskStatus DiskMeter::status(Time now) const {
   Time wait{};
   for (const Operation& operation : writers_) {
     if (operation.began_at != kNone) {
-      // A commit can need many requests, each of which is late on a busy disk. A sync that overtakes it shows that
+      // A commit can need many requests, each of which is late on a busy disk. An fsync that overtakes it shows that
       // the disk does not hang.
       const bool is_overtaken = synced_at_ > operation.began_at && now - operation.began_at < kOperationMax;
       wait = std::max(wait, now - (is_overtaken ? synced_at_ : operation.began_at) - allowed);

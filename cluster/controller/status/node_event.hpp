@@ -22,11 +22,11 @@ struct NetsplitChange {
   bool began = false;
   bool partial = false;
 };
-// A split brain has ended. Only the event of the losing side has a file and undone changes.
+// A split brain has ended. `file` and `undone` are set only in the losing side's event.
 struct SplitResolved {
   std::string winner;
   std::string loser;
-  std::string file = {};                 // on the loser, with the definitions that only it had; empty: there were none
+  std::string file = {};  // the file with the definitions that only the loser had; empty: there were none
   std::vector<std::string> undone = {};  // such as "deletion of user 'bob'"
 };
 // This node pauses (pause_minority, pause_if_all_down) or resumes.
@@ -37,7 +37,7 @@ struct PauseChange {
 struct AlarmChange {
   std::string type;
   bool set = false;
-  std::string peer = {};  // the node that has the alarm; empty: this one
+  std::string peer = {};  // the node that raised the alarm; empty: this node
 };
 // A change of definitions was rejected because of unreachable nodes.
 struct DefinitionRejected {

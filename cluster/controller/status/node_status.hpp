@@ -31,12 +31,13 @@ struct ListenerInfo {
   }
 };
 
-// A node's part in a Raft election. A ram node or witness may have lost the log that it has acknowledged.
+// The state that determines how a node votes in a Raft election. A ram node or witness may have lost log entries that
+// it has acknowledged.
 struct VoterStatus {
   bool is_reported = false;   // false if the node runs version 0.6.0
   bool may_vote = false;      // false after a reboot, until a leader has admitted the node again
-  raft::LogId log = {};       // its last entry
-  raft::LogId required = {};  // it votes only for a log that reaches this entry
+  raft::LogId log = {};       // the node's last log entry
+  raft::LogId required = {};  // the node votes only for a candidate whose log reaches this entry
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
