@@ -11,7 +11,7 @@ namespace {
 const NodeId kNodeA(1), kNodeB(2), kNodeC(3);
 const std::vector<NodeId> kAll = {kNodeA, kNodeB, kNodeC};
 
-// Node A of three. B and C report every 100 ms unless they are silent.
+// Node A of three. B and C report every 100 ms unless they are unresponsive.
 struct DetectorFixture {
   FailureDetector detector{kNodeA, {100, 1000}, 0};
   Instant now = 0;
@@ -28,7 +28,7 @@ struct DetectorFixture {
     collected.proposals.insert(collected.proposals.end(), effects.proposals.begin(), effects.proposals.end());
     collected.heartbeats = effects.heartbeats;
   }
-  // B reports these nodes as unreachable; C reports none, or is silent.
+  // B reports these nodes as unreachable; C reports none, or is unresponsive.
   void advance(Instant ms, bool c_speaks, const std::vector<NodeId>& b_sees_down) {
     for (const Instant end = now + ms; now < end;) {
       now += 100;
@@ -41,7 +41,7 @@ struct DetectorFixture {
 
 }  // namespace
 
-TEST_CASE("a silent peer becomes unreachable after the timeout, and not before") {
+TEST_CASE("an unresponsive peer becomes unreachable after the timeout, and not before") {
   DetectorFixture watch;
   watch.advance(1000, false, {});
   CHECK_FALSE(watch.detector.is_unreachable(kNodeC));
@@ -98,7 +98,7 @@ TEST_CASE("a stall shorter than the timeout has no effect") {
   CHECK(watch.collected.proposals.empty());
 }
 
-TEST_CASE("a node that was stalled itself does not count that time as silence of its peers") {
+TEST_CASE("a node that was stalled itself does not count that time against its peers") {
   DetectorFixture watch;
   watch.advance(500, true, {});
   watch.now += 60'000;
@@ -126,7 +126,7 @@ TEST_CASE("a node that has just started does not report a peer as reachable befo
   CHECK(watch.detector.reachability(kNodeC, kNodeA) == Reachability::unknown);
 }
 
-TEST_CASE("a peer is silent after three missed heartbeats, and its last report no longer shows whom it reaches") {
+TEST_CASE("a peer is unresponsive after three missed heartbeats, and its last report no longer shows whom it reaches") {
   DetectorFixture watch;
   watch.advance(100, true, {});
   watch.advance(300, false, {});
@@ -139,7 +139,7 @@ TEST_CASE("a peer is silent after three missed heartbeats, and its last report n
 TEST_CASE("outdated reports do not count") {
   DetectorFixture watch;
   watch.advance(200, true, {kNodeC});
-  // B becomes silent, too: its last report must not mark C as down.
+  // B becomes unresponsive, too: its last report must not mark C as down.
   for (int i = 0; i < 20; ++i) {
     watch.now += 100;
     watch.step(DetectorTick{});

@@ -78,18 +78,18 @@ struct ClassicCandidate : Candidate {
 
 }  // namespace
 
-TEST_CASE_FIXTURE(Candidate, "an election is needed after the first epoch, if another copy may be better") {
+TEST_CASE_FIXTURE(Candidate, "an election is needed after the first epoch, if another replica may be better") {
   CHECK(needs_election(catalog, queue, Trust::verified));
   SUBCASE("the first epoch") { queue.ref.epoch = Epoch(1); }
   SUBCASE("the only member") { queue.mirrors.clear(); }
-  SUBCASE("a classic queue, unless its copy comes from the disk") {
+  SUBCASE("a classic queue, unless its replica comes from the disk") {
     queue.type = broker::QueueType::classic;
     CHECK(needs_election(catalog, queue, Trust::unverified));
   }
   CHECK_FALSE(needs_election(catalog, queue, Trust::verified));
 }
 
-TEST_CASE_FIXTURE(Candidate, "a candidate asks every member, and again each one that stays silent") {
+TEST_CASE_FIXTURE(Candidate, "a candidate asks every member, and asks again if one does not answer") {
   CHECK(step() == Outcome::open);
   CHECK(outbound.size() == 2);
   answer(kSecond, copy_at(10, Trust::unverified));
@@ -99,7 +99,7 @@ TEST_CASE_FIXTURE(Candidate, "a candidate asks every member, and again each one 
   CHECK(outbound.back().to == kThird);
 }
 
-TEST_CASE_FIXTURE(Candidate, "a candidate wins when a majority of verified copies has no higher stamp") {
+TEST_CASE_FIXTURE(Candidate, "a candidate wins when a majority of verified replicas has no higher version") {
   CHECK(answer(kSecond, copy_at(10)) == Outcome::won);
   CHECK(proposals.empty());
 }
@@ -137,14 +137,14 @@ TEST_CASE_FIXTURE(Candidate, "an answer does not outlast the process that gave i
   CHECK(step() == Outcome::open);
 }
 
-TEST_CASE_FIXTURE(Candidate, "with copies from disks, all members answer and the highest stamp wins") {
+TEST_CASE_FIXTURE(Candidate, "with replicas recovered from disk, all members answer and the highest version wins") {
   own = copy_at(10, Trust::unverified);
   CHECK(answer(kSecond, copy_at(9, Trust::unverified)) == Outcome::open);
   SUBCASE("a tie") { CHECK(answer(kThird, copy_at(10, Trust::unverified)) == Outcome::won); }
-  SUBCASE("a stamp of a discarded generation") {
+  SUBCASE("a version of a discarded generation") {
     CHECK(answer(kThird, copy_at(1, Trust::verified, 5)) == Outcome::won);
   }
-  SUBCASE("a better copy") {
+  SUBCASE("a better replica") {
     CHECK(answer(kThird, copy_at(11, Trust::unverified)) == Outcome::conceded);
     CHECK(successor() == kThird);
   }
@@ -164,21 +164,21 @@ TEST_CASE_FIXTURE(Candidate, "a member that stays away is awaited longer after a
   }
 }
 
-TEST_CASE_FIXTURE(Candidate, "a damaged copy never completes a majority") {
+TEST_CASE_FIXTURE(Candidate, "a damaged replica never completes a majority") {
   catalog.set_peers(broker::testing::unresponsive({kThird}));
   election.on(kSecond, copy_at(9, Trust::damaged));
   now.instant_ms += 100 * kLongElectionWait_ms;
   CHECK(step() == Outcome::open);
 }
 
-TEST_CASE_FIXTURE(Candidate, "a damaged candidate concedes to an intact copy with a lower stamp") {
+TEST_CASE_FIXTURE(Candidate, "a damaged candidate concedes to an intact replica with a lower version") {
   own = copy_at(10, Trust::damaged);
   election.on(kSecond, copy_at(8, Trust::unverified));
   CHECK(answer(kThird, copy_at(9, Trust::unverified)) == Outcome::conceded);
   CHECK(successor() == kThird);
 }
 
-TEST_CASE_FIXTURE(Candidate, "the most recent copy wins if a majority is damaged") {
+TEST_CASE_FIXTURE(Candidate, "the most recent replica wins if a majority is damaged") {
   own = copy_at(10, Trust::damaged);
   election.on(kSecond, copy_at(9, Trust::damaged));
   CHECK(answer(kThird, copy_at(2)) == Outcome::won_with_damage);
@@ -187,7 +187,7 @@ TEST_CASE_FIXTURE(Candidate, "the most recent copy wins if a majority is damaged
 TEST_CASE_FIXTURE(ClassicCandidate,
                   "the owner of a classic queue gives way only to an intact mirror with a higher stamp") {
   CHECK(answer(kSecond, copy_at(12, Trust::damaged)) == Outcome::open);
-  SUBCASE("the same stamp") { CHECK(answer(kThird, copy_at(10)) == Outcome::won); }
+  SUBCASE("the same version") { CHECK(answer(kThird, copy_at(10)) == Outcome::won); }
   SUBCASE("a higher one") {
     CHECK(answer(kThird, copy_at(11)) == Outcome::conceded);
     CHECK(successor() == kThird);
@@ -225,7 +225,7 @@ TEST_CASE_FIXTURE(ClassicCandidate,
   }
 }
 
-TEST_CASE_FIXTURE(Candidate, "a damaged winner merges the intact copy, and a damaged one only beyond its end") {
+TEST_CASE_FIXTURE(Candidate, "a damaged winner merges the intact replica, and a damaged one only beyond its end") {
   own = copy_at(10, Trust::damaged);
   VersionResponse intact = copy_at(2);
   intact.known_end = 50;
@@ -234,7 +234,8 @@ TEST_CASE_FIXTURE(Candidate, "a damaged winner merges the intact copy, and a dam
   CHECK(election.merge_sources() == std::vector<MergeSource>{{kSecond, broker::PositionSet::all_from(50)}, {kThird}});
 }
 
-TEST_CASE_FIXTURE(Candidate, "a winner waits briefly for a copy that has missed an earlier election, and merges it") {
+TEST_CASE_FIXTURE(Candidate,
+                  "a winner waits briefly for a replica that has missed an earlier election, and merges it") {
   queue.retained.edit().unmerged = {{kThird, {{Epoch(1), 4}}, {7, 9}}};
   const auto sources = [&] { return election.merge_sources(); };
   REQUIRE(answer(kSecond, copy_at(10)) == Outcome::open);
@@ -246,7 +247,7 @@ TEST_CASE_FIXTURE(Candidate, "a winner waits briefly for a copy that has missed 
     CHECK(answer(kThird, copy_at(4, Trust::unverified, 1)) == Outcome::won);
     CHECK(sources().empty());
   }
-  SUBCASE("it stays silent") { CHECK(wait(kShortElectionWait_ms) == Outcome::won); }
+  SUBCASE("it does not answer") { CHECK(wait(kShortElectionWait_ms) == Outcome::won); }
 }
 
 TEST_CASE_FIXTURE(Candidate, "a candidate that has withdrawn asks for a new epoch, and wins no more") {

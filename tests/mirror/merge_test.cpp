@@ -21,7 +21,7 @@ constexpr NodeId kSecond{2};
 constexpr NodeId kThird{3};
 constexpr QueueRef kQueue{QueueId(7), Epoch(2)};
 
-// The mirror of the fixture is the candidate's copy. Each answer has only one message.
+// The mirror of the fixture is the candidate's replica. Each answer has only one message.
 struct Merging : mirror::testing::MirrorFixture {
   // Gives the candidate these messages, in one stored chunk.
   void store(const std::set<Position>& positions) {
@@ -82,12 +82,12 @@ struct Merging : mirror::testing::MirrorFixture {
 
 }  // namespace
 
-TEST_CASE_FIXTURE(Merging, "a merge fills the holes of a chunk from several copies, also for the next recovery") {
+TEST_CASE_FIXTURE(Merging, "a merge fills the holes of a chunk from several replicas, also for the next recovery") {
   store({1, 4, 5});
   readable[kSecond] = {1, 2};
   readable[kThird] = {3, 6};
   SUBCASE("the chunk is intact") {}
-  SUBCASE("the chunk has lost a message that another copy has") { readable[kSelf].erase(1); }
+  SUBCASE("the chunk has lost a message that another replica has") { readable[kSelf].erase(1); }
   CHECK(run({{kSecond}, {kThird}}) == 3);
   CHECK(mirror.positions().ranges() == Ranges{{1, 6}});
   CHECK(recovered_positions(stored) == Ranges{{1, 6}});

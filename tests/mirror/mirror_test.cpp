@@ -40,7 +40,7 @@ TEST_CASE("a mirror acknowledges nothing in a new stream before its earlier cont
   table.replies.clear();
   bool completes = false;
   SUBCASE("the batch writes nothing") { completes = false; }
-  SUBCASE("the batch completes the catch-up, and writes a stamp") { completes = true; }
+  SUBCASE("the batch completes the catch-up, and writes a version") { completes = true; }
   table.mirror.on(ReplicationBatch{6, 1, nullptr, completes}, table.now, table.effects);
   table.mirror.ack(3, table.replies);
   REQUIRE(table.replies.size() == 1);
@@ -257,14 +257,14 @@ TEST_CASE_FIXTURE(ReturningMirror, "a deferred batch with records of another que
   CHECK(mirror.positions().count() == 2);
 }
 
-TEST_CASE_FIXTURE(ReturningMirror, "a mirror gives up its table of senders rather than defer more than 16 MiB") {
+TEST_CASE_FIXTURE(ReturningMirror, "a mirror discards its sender table rather than defer more than 16 MiB") {
   writer.enqueue(QueueId(7), 4, broker::testing::message("large", 16 << 20), kNever);
   receive(writer.view());
   CHECK(mirror.senders() == nullptr);
   CHECK(mirror.positions().contains(4));
 }
 
-TEST_CASE_FIXTURE(ReturningMirror, "a mirror ignores deliveries of a priority level that the queue does not have") {
+TEST_CASE_FIXTURE(ReturningMirror, "a mirror ignores deliveries of a priority that the queue does not have") {
   complete();
   writer.delivered(QueueId(7), 1, 3);
   receive(writer.view());

@@ -52,7 +52,7 @@ TEST_CASE("a queue with members confirms when a majority has the message, whatev
   CHECK(pair.take_confirmed() == Sequences{1});
 }
 
-TEST_CASE("a mirror takes the stamp of its owner when it has caught up, and with each later batch") {
+TEST_CASE("a mirror takes the version of its owner when it has caught up, and with each later batch") {
   MirroredQueue pair(false);
   pair.publish("a", 1);
   pair.deliver_to_mirror();
@@ -76,7 +76,7 @@ TEST_CASE("a damaged mirror stays so until it has caught up again") {
   CHECK(pair.has_same_messages());
 }
 
-TEST_CASE("a queue with members takes back the message of a get if the majority stays silent") {
+TEST_CASE("a queue with members takes back the message of a get if the majority stays unresponsive") {
   MirroredQueue pair;
   pair.definition.type = broker::QueueType::quorum;
   pair.set_in_sync(true);

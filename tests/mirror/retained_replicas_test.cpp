@@ -42,7 +42,7 @@ struct Winner : broker::session::testing::SessionFixture {
     (void)messages.take_contents();
     messages.load(std::move(contents));
   }
-  // Returns the gaps of the third node's copy.
+  // Returns the gaps of the third node's replica.
   std::vector<Position> win_without_third(const broker::ReplicaState& own, Position complete_below = 1) {
     queue.retained.edit() = with_unmerged(queue, std::vector{kThird}, own, messages, complete_below);
     CHECK(with_unmerged(queue, std::vector{kThird}, own, messages, complete_below) == *queue.retained);
@@ -106,7 +106,7 @@ TEST_CASE_FIXTURE(Winner, "the gaps of a damaged winner are few, and cover all t
   for (const Position position : even) CHECK(source.wanted.contains(position - 1));
 }
 
-TEST_CASE_FIXTURE(Winner, "an unmerged copy that was not ahead of the winner is released when it answers") {
+TEST_CASE_FIXTURE(Winner, "an unmerged replica that was not ahead of the winner is released when it answers") {
   win_without_third(state_at(5));
   step();
   CHECK(proposals.empty());
@@ -114,7 +114,7 @@ TEST_CASE_FIXTURE(Winner, "an unmerged copy that was not ahead of the winner is 
   CHECK(has_released_all());
 }
 
-TEST_CASE_FIXTURE(Winner, "an unmerged copy gives back what the winner has lacked, but not what was acked since") {
+TEST_CASE_FIXTURE(Winner, "an unmerged replica restores what the winner lacked, but not what was acked since") {
   have({1, 2});
   win_without_third(state_at(5));
   have({});
@@ -122,7 +122,7 @@ TEST_CASE_FIXTURE(Winner, "an unmerged copy gives back what the winner has lacke
     CHECK(examine_third() == 0);
     CHECK(std::get<broker::TransferOwner>(proposals.at(0).command).is_conceded);
   }
-  SUBCASE("a stream appends the message, and releases the copy when that is durable") {
+  SUBCASE("a stream appends the message, and releases the replica when that is durable") {
     queue.type = broker::QueueType::stream;
     CHECK(examine_third() == 1);
     ++last_write;
@@ -150,12 +150,12 @@ TEST_CASE_FIXTURE(Winner,
   CHECK(proposals.size() == 2);
 }
 
-TEST_CASE_FIXTURE(Winner, "a damaged winner has no gaps where an intact copy shows that the messages were removed") {
+TEST_CASE_FIXTURE(Winner, "a damaged winner has no gaps where an intact replica shows that the messages were removed") {
   have({7, 9});
   CHECK(win_without_third(state_at(5, Trust::damaged), 6) == std::vector<Position>{6, 6, 8, 8, 10, kLastOld});
 }
 
-TEST_CASE_FIXTURE(Winner, "an awaited copy stays awaited when an election lists it as unmerged") {
+TEST_CASE_FIXTURE(Winner, "an awaited replica stays awaited when an election lists it as unmerged") {
   queue.retained.edit().awaited = {kThird};
   have({1, 2, 3});
   CHECK(win_without_third(state_at(5)) == std::vector<Position>{4, kLastOld});

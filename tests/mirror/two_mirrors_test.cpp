@@ -38,7 +38,7 @@ struct TwoMirrors {
     replicator.set_mirrors(definition, true);
     end_batch();
   }
-  // The mirrors of the in-sync set catch up, and the other ones stay silent.
+  // The mirrors of the in-sync set catch up, and the others do not respond.
   void start_caught_up(QueueType type, const Nodes& in_sync) {
     start(type, in_sync);
     for (const NodeId node : in_sync) {
@@ -195,7 +195,7 @@ TEST_CASE_FIXTURE(TwoMirrors, "a mirror is proposed as in sync only when it has 
     ack(kSlow);
     CHECK(proposed(true) == Nodes{kSlow});
   }
-  SUBCASE("it falls silent, and confirms continue without a proposal") {
+  SUBCASE("it becomes unresponsive, and confirms continue without a proposal") {
     confirm();
     ack(kFast);
     CHECK(count_events<broker::PublishConfirmed>() == 1);
@@ -372,7 +372,7 @@ TEST_CASE_FIXTURE(TwoMirrors, "a candidate sends nothing to the mirrors until it
   CHECK(outbound.size() == 2);
 }
 
-TEST_CASE_FIXTURE(TwoMirrors, "an owner changes the members only when its own stamp is durable") {
+TEST_CASE_FIXTURE(TwoMirrors, "an owner changes the members only when its own version is durable") {
   definition.group.edit().joining = {kSlow};
   replicator.await_election();
   start(QueueType::quorum, {kFast});

@@ -27,7 +27,7 @@ byte has[3];
 byte running = 7;
 byte verified = 3;
 byte damaged;
-byte complete = 3; /* their stamps show that they have had all that an owner has confirmed or merged */
+byte complete = 3; /* their versions show that they have had all that an owner has confirmed or merged */
 
 /* ---- the owner ---- */
 bool serves = true;
@@ -68,7 +68,7 @@ inline begin_serving() {
   serves = true;
   verified = verified | BIT(owner);
   damaged = WITHOUT(damaged, BIT(owner));
-  complete = BIT(owner) | (complete & in_sync) /* the others have older stamps now */
+  complete = BIT(owner) | (complete & in_sync) /* the others have older versions now */
 }
 
 inline merge(sources) {
@@ -135,7 +135,7 @@ end:
        former_mirrors = WITHOUT(former_mirrors, BIT(_pid)) }
   /* It takes over in a failover. */
   :: d_step { IN(_pid, in_sync) -> take_place_of(owner); begin_epoch(_pid) }
-  /* It erases a copy that the catalog does not list. */
+  /* It erases a replica that the catalog does not list. */
   :: d_step { IN(_pid, running) && !IN(_pid, LISTED) && (mirrors == 0 || in_sync != 0) ->
        has[_pid] = 0;
        verified = WITHOUT(verified, BIT(_pid));
@@ -152,7 +152,7 @@ end:
        check_owed() }
   :: d_step { serves && IN(_pid, following) -> in_sync = in_sync | BIT(_pid) }
 
-  /* The owner releases its copy, or begins an epoch in order to merge it. */
+  /* The owner releases its replica, or begins an epoch in order to merge it. */
   :: d_step { MAY_RELEASE && in_sync == mirrors -> former_mirrors = WITHOUT(former_mirrors, BIT(_pid)) }
   :: d_step { serves && IN(_pid, unmerged & running) ->
        if
@@ -201,7 +201,7 @@ end:
 #endif
        begin_serving();
        check_owed() }
-  /* A conversion without a mirror in sync makes it the only member, which asks no other copy. */
+  /* A conversion without a mirror in sync makes it the only member, which asks no other replica. */
   :: d_step { IS_CANDIDATE && MAY_CONVERT_ALONE -> begin_serving(); check_owed() }
   od
 }

@@ -1,8 +1,8 @@
 /*
  * The replication of one queue with members (a quorum queue). README.md says what is checked and what is left out.
  *
- * In the words of Raft, an epoch is a term, the owner is the leader, and a stamp is the term and index of the last
- * entry. But no log is kept: a copy is a set of messages, and a catch-up makes it equal to the owner's set. And no
+ * In the words of Raft, an epoch is a term, the owner is the leader, and a version is the term and index of the last
+ * entry. But no log is kept: a replica is a set of messages, and a catch-up makes it equal to the owner's set. And no
  * votes are stored: a controller names the only candidate of each epoch.
  *
  * There is no network. A node reads the state of its peer in one step, and the search puts that step off for any
@@ -27,7 +27,7 @@
 #define RESTARTS 0 /* how often a node restarts with all that it has stored */
 #endif
 #ifndef FAULTS
-#define FAULTS 0 /* how often a copy is put back to an older state, or damaged */
+#define FAULTS 0 /* how often a replica is put back to an older state, or damaged */
 #endif
 #ifndef CHANGES
 #define CHANGES 0 /* how often an owner begins to add or remove a member */
@@ -36,7 +36,7 @@
 #define TIMEOUTS 0 /* how often a candidate stops waiting for an absent member */
 #endif
 
-/* No protocol survives the loss of the only copy. */
+/* No protocol survives the loss of the only replica. */
 #define FEWEST_MEMBERS (FAULTS > 0 -> 2 : 1)
 
 /* ---- sets of nodes or messages, one bit for each ---- */
@@ -60,7 +60,7 @@
 
 /* ---- state ---- */
 
-/* A stamp is one number, so that `<` compares the epochs first. Each batch of an epoch has another message. */
+/* A version is one number, so that `<` compares the epochs first. Each batch of an epoch has another message. */
 #define stamp_of(epoch, batch) ((epoch) * (MESSAGES + 1) + (batch))
 #define epoch_of(stamp) ((stamp) / (MESSAGES + 1))
 #define batch_of(stamp) ((stamp) % (MESSAGES + 1))
@@ -76,14 +76,14 @@ typedef Copy {
   mtype trust = VERIFIED
 }
 
-/* What the node that was named for an epoch has in memory. It is cleared when that node gives up the epoch. */
+/* What the node that was named for an epoch has in memory. It is cleared when that node abandons the epoch. */
 typedef Epoch {
   mtype role = UNUSED;
   byte holder;
   byte seats;                   /* the members, as far as the holder knows */
 
-  byte verified_supporters;     /* have answered that they are verified and have no higher stamp */
-  byte supporters;              /* have answered that they are damaged or have no higher stamp */
+  byte verified_supporters;     /* have answered that they are verified and have no higher version */
+  byte supporters;              /* have answered that they are damaged or have no higher version */
   byte damaged_supporters;
 
   byte messages;                /* all that the owner has, on disk or not */
@@ -104,10 +104,10 @@ Epoch epochs[EPOCHS + 1]; /* counted from 1 */
 /* The controller. It stands for the catalog, which Raft replicates. */
 byte latest_epoch;
 byte members;
-byte unmerged; /* the copies that have missed an election, and keep their messages until they are released */
+byte unmerged; /* the replicas that have missed an election, and keep their messages until they are released */
 
 /* The protocol does not see these. They keep the search within its bounds and assumptions. */
-byte faulty;        /* the copy that is silently old or damaged, if any */
+byte faulty;        /* the replica that is silently old or damaged, if any */
 byte used_messages; /* how many different messages were published */
 byte used_restarts;
 byte used_changes;
@@ -125,7 +125,7 @@ hidden byte i; /* for loops within one step */
 
 /* Every elected owner has every message that is confirmed in an earlier epoch. An old owner may confirm after the
  * election, so both events are recorded, and whichever comes second makes the comparison. While there are unmerged
- * copies, the owner may lack such a message. It is then checked when the last of these copies is released. */
+ * replicas, the owner may lack such a message. It is then checked when the last of these replicas is released. */
 #define NEVER 255
 byte first_confirmed_in[MESSAGES] = NEVER;
 byte last_missing_in[MESSAGES];
@@ -152,7 +152,7 @@ inline record_owner() {
 
 /* ---- epochs ---- */
 
-/* The controller needs no reason and knows no stamps. So this covers failovers, transfers and lost elections. */
+/* The controller needs no reason and knows no versions. So this covers failovers, transfers and lost elections. */
 inline name_candidate(node) {
   latest_epoch++;
   epochs[latest_epoch].role = NAMED;
@@ -233,7 +233,7 @@ inline restart() {
 #define is_ahead_of_candidate (own.stamp > copies[election.holder].stamp)
 #endif
 
-/* The candidate's stamp is constant during its election, so the model compares at once and keeps only the result.
+/* The candidate's version is constant during its election, so the model compares at once and keeps only the result.
  * An answer that is against the candidate has the same effect as none. */
 #define is_asked (election.role == CANDIDATE && election.holder != self && has(election.seats, self))
 #define can_support (is_asked && !has(election.supporters, self) && (own.trust == DAMAGED || !is_ahead_of_candidate))
@@ -248,10 +248,11 @@ inline support() {
   fi
 }
 
-/* This majority shares a node with that of every confirm, and a verified copy still has what it acknowledged. */
+/* This majority shares a node with that of every confirm, and a verified replica still has what it acknowledged. */
 #define has_verified_majority (is_trusted(own) && is_majority(current.verified_supporters | only(self), current.seats))
 
-/* A confirmed message was on two copies or more. At most one is faulty, so another has taken part in the comparison. */
+/* A confirmed message was on two replicas or more. At most one is faulty, so another has taken part in the
+ * comparison. */
 #define has_all_answers (own.trust != DAMAGED && (current.supporters | only(self)) == current.seats)
 
 #define can_win (is_holder_as(CANDIDATE) && (has_verified_majority || has_all_answers))
@@ -279,7 +280,7 @@ inline win() {
   fi
 }
 
-/* After a timeout, a majority of undamaged copies decides. One of them may be silently old, and the absent member may
+/* After a timeout, a majority of undamaged replicas decides. One of them may be silently old, and the absent member may
  * have the only other copy of a confirmed message. The model has no clock, so the timeout can come at any moment. */
 #define undamaged_supporters without(current.supporters | only(self), current.damaged_supporters)
 #define has_undamaged_majority (own.trust != DAMAGED && is_majority(undamaged_supporters, current.seats))
@@ -303,7 +304,7 @@ inline win_after_timeout() {
 #define publishable without(first(used_messages + 1) & first(MESSAGES), current.published)
 
 /* A repeated message gets a batch too, although that adds nothing to the queue. The owner may have the only copy of
- * it, or share it with copies whose stamps are too low to win. This is Raft's rule for entries of earlier terms. */
+ * it, or share it with replicas whose versions are too low to win. This is Raft's rule for entries of earlier terms. */
 inline publish(message) {
   printf("node %d receives message %d\n", self, message);
 #ifdef CONFIRM_REPEAT_AT_ONCE
@@ -336,7 +337,7 @@ inline store_batch() {
 }
 
 /* During a change the owner cannot know which of the two sets will hold the next election. Their majorities overlap,
- * but that is not enough if a copy is faulty: when three members become two, both must have the message. */
+ * but that is not enough if a replica is faulty: when three members become two, both must have the message. */
 #ifdef IGNORE_NEW_MEMBERS
 #define is_enough(nodes) is_majority(nodes, current.seats)
 #else
@@ -354,7 +355,7 @@ inline confirm() {
 
 /* ---- catching up ---- */
 
-/* Each part of a catch-up is a step of its own, so an election or a restart can come between any two. A copy that
+/* Each part of a catch-up is a step of its own, so an election or a restart can come between any two. A replica that
  * was caught up may need one again, because it can lose its connection. */
 #define owners_stamp stamp_of(known_epoch[self], current.last_batch)
 #define is_behind (own.trust != VERIFIED || !has(current.stored_by[current.last_batch], self))
@@ -372,7 +373,7 @@ inline copy_missing(message) {
   printf("node %d copies message %d\n", self, message)
 }
 
-/* Until now the copy has kept its old stamp. With the new one it could win an election while it lacks messages. */
+/* Until now the replica has kept its old version. With the new one it could win an election while it lacks messages. */
 inline complete_catch_up() {
   own.stamp = owners_stamp;
   become_verified();
@@ -382,9 +383,9 @@ inline complete_catch_up() {
   printf("node %d has caught up with batch %d of epoch %d\n", self, current.last_batch, known_epoch[self])
 }
 
-/* ---- unmerged copies ---- */
+/* ---- unmerged replicas ---- */
 
-/* The node has learnt of the latest epoch, so its copy no longer changes. */
+/* The node has learnt of the latest epoch, so its replica no longer changes. */
 #define is_merging (has(unmerged, self) && known_epoch[self] == latest_epoch && current.role == OWNER)
 
 /* Until a majority has the merged messages, the next election could still lose them. */
@@ -438,7 +439,7 @@ inline commit_change() {
   printf("the controller commits the set of members %d\n", members)
 }
 
-/* The owner forgets the acknowledgements of a removed member, which may come back with an empty copy. */
+/* The owner forgets the acknowledgements of a removed member, which may come back with an empty replica. */
 inline learn_of_change() {
   current.change = NO_CHANGE;
   current.seats = current.new_seats;
@@ -451,7 +452,7 @@ inline learn_of_change() {
 #define is_needed has(members | current.seats | current.new_seats | unmerged, self)
 #define can_delete_copy (known_epoch[self] == latest_epoch && !is_needed && own.stamp != 0)
 
-/* An empty copy counts as verified. That is the worst case, because it then supports every candidate. */
+/* An empty replica counts as verified. That is the worst case, because it then supports every candidate. */
 inline delete_copy() {
   own.messages = 0;
   own.stamp = 0;
@@ -504,7 +505,7 @@ end:
   od
 }
 
-/* A fault lasts until every copy that could repair it is merged. */
+/* A fault lasts until every replica that could repair it is merged. */
 #define is_no_other_faulty (without(faulty, only(self)) == 0 && !unmerged)
 
 /* One fault of one node. A backup from any moment also covers the loss of the last writes. */

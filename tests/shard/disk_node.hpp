@@ -80,12 +80,12 @@ class DiskNode {
     for (ShardIndex index = 0; index < shards_.size(); ++index) step(index, Tick{});
   }
   void step_wall_clock(WallSeconds seconds) { now_.wall_s += seconds; }
-  // While syncs are held, nothing becomes durable.
+  // While fsyncs are held, nothing becomes durable.
   void hold_syncs(bool hold) {
     holding_syncs_ = hold;
     run_until_idle();
   }
-  // This many syncs of shard 0's WAL finish; a further one never does, until the node restarts.
+  // This many fsyncs of shard 0's WAL finish; a further one never does, until the node restarts.
   void limit_syncs(int count) { syncs_left_ = count; }
   // While the store is held, it runs no job and answers no read.
   void hold_store(bool hold) {

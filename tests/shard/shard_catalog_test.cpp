@@ -259,7 +259,7 @@ TEST_CASE("one of several shards starts its queues before it follows another gen
 TEST_CASE("an event that a node detects before its queues run is published once they do") {
   DiskNode node;
   const SessionId client = node.connect(0);
-  // With another member the controller must commit that this node is up, which takes a sync.
+  // With another member the controller must commit that this node is up, which takes an fsync.
   node.step(0, AdminProposal{1, "guest", broker::AddNode{"n2", broker::NodeKind::disc, "h", 2, 0, kFeatureLevel}});
   node.send(client, "queue.declare queue='e' durable=1");
   node.send(client, "queue.bind queue='e' exchange='amq.rabbitmq.event' routing-key='alarm.set'");

@@ -412,7 +412,7 @@ TEST_CASE("messages of a corrupt chunk are reported as lost, and all other messa
   CHECK(node.shard(0).queues().removals().counts()[broker::RemovalReason::damaged] == static_cast<std::uint64_t>(lost));
 }
 
-TEST_CASE("a single node declares, binds and deletes transient queues without log entries and syncs") {
+TEST_CASE("a single node declares, binds and deletes transient queues without log entries and fsyncs") {
   DiskNode node(2);
   const SessionId client = node.connect(1);
   node.hold_syncs(true);

@@ -33,14 +33,15 @@ struct ControllerNode {
 class ControllerCluster {
  public:
   static constexpr std::uint64_t kGeneration = 7;
-  // For `settings`, in tests of what follows when a silent node is given up.
+  // For `settings`, in tests of what happens when an unresponsive node is considered failed.
   static constexpr Instant kShortWaitLimit_ms = 1000;
 
   Instant now = 1000;
   ControllerSettings settings;                                      // of nodes that are started later
   std::set<std::pair<std::uint32_t, std::uint32_t>> blocked_links;  // pairs without a connection, lower number first
-  std::map<std::uint32_t, FeatureLevel> feature_levels;  // of nodes that are started later; missing: the first level
-  std::set<std::uint32_t> slow_disks;                    // snapshots do not become durable on these
+  // The feature levels of nodes that are started later; the default is the first level.
+  std::map<std::uint32_t, FeatureLevel> feature_levels;
+  std::set<std::uint32_t> slow_disks;  // snapshots do not become durable on these
 
   void block_link(std::uint32_t one, std::uint32_t other) { blocked_links.insert(std::minmax(one, other)); }
 

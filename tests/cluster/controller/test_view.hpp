@@ -28,7 +28,7 @@ struct TestView {
     detector.step(known, 0, ignored);
   }
 
-  // All other nodes have been silent for longer than the wait limit.
+  // All other nodes have been unresponsive for longer than the wait limit.
   void isolate() {
     cluster::DetectorEffects ignored;
     for (Instant now = 0; now <= 5000; now += 50) detector.step(cluster::DetectorTick{}, now, ignored);

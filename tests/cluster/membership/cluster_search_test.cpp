@@ -79,7 +79,7 @@ TEST_CASE("a node that lost its data is replaced by a new member of its name") {
   CHECK(fixture.respond(join, join_response("")).identity.has_value());
 }
 
-TEST_CASE("a node whose data is needed waits for it until an operator gives it up, and founds no cluster") {
+TEST_CASE("a node whose data is needed waits for it until an operator accepts the loss, and founds no cluster") {
   SearchFixture fixture(settings_of("b@h", {"a@h"}));
   const auto ask_to_rejoin = [&] {
     (void)fixture.respond(

@@ -139,7 +139,7 @@ TEST_CASE("a wiped node replaces the member of its name before it joins") {
   const MembershipEffects replace = fixture.respond(
       fixture.request(JoinCluster{"a@h"}),
       encode(FormationResponse{.name = "a@h", .membership = MemberState::other_cluster, .lost_incarnation = 7}));
-  SUBCASE("it held no only copy") {
+  SUBCASE("it held no queue's only replica") {
     CHECK(request_in<JoinRequest>(fixture.respond(replace, encode(RejoinResponse{}))).name == "n1");
   }
   SUBCASE("it held one") {

@@ -26,7 +26,7 @@ TEST_CASE("one of two disc nodes forces a recovery, and the other one follows wh
   CHECK(cluster.node(1).catalog->revision() == cluster.node(2).catalog->revision());
 }
 
-TEST_CASE("one of two disc nodes awaits a silent peer for nine tenths of the wait limit") {
+TEST_CASE("one of two disc nodes awaits an unresponsive peer for nine tenths of the wait limit") {
   ControllerCluster cluster;
   cluster.start({Kinds::disc, Kinds::disc});
   cluster.node(1).frozen = true;
@@ -75,7 +75,7 @@ TEST_CASE("a node that announced its stop and ended needs no timeout before a fo
   }
 }
 
-TEST_CASE("two nodes that refuse each other's connections continue alone no sooner than two silent ones") {
+TEST_CASE("two nodes that refuse each other's connections continue alone no sooner than two unresponsive ones") {
   ControllerCluster cluster;
   cluster.settings.wait_limit_ms = ControllerCluster::kShortWaitLimit_ms;
   cluster.start({Kinds::disc, Kinds::disc});

@@ -64,7 +64,7 @@ TEST_CASE(
   CHECK(cluster.generation(1) == ControllerCluster::kGeneration);
 }
 
-TEST_CASE("pause_minority: a node awaits its silent peers for nearly the whole wait limit before it pauses") {
+TEST_CASE("pause_minority: a node awaits its unresponsive peers for nearly the whole wait limit before it pauses") {
   PartitionedCluster cluster({NetsplitMode::pause_minority}, 3, 10'000);
   cluster.disconnect(1, {2, 3});
   cluster.advance(7000);

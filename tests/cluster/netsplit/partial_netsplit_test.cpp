@@ -8,7 +8,7 @@ using namespace warren::cluster;
 
 namespace {
 
-// Node 1 reaches node 3, which reports the nodes that it cannot reach. Node 2 is silent.
+// Node 1 reaches node 3, which reports the nodes that it cannot reach. Node 2 is unresponsive.
 struct PartialNetsplitFixture {
   PartialNetsplitFixture() {
     step(cluster::ClusterMembers{{NodeId(1), NodeId(2), NodeId(3)}});

@@ -11,7 +11,7 @@
 namespace warren::cluster {
 namespace {
 
-// Nodes are the letters from a on. A queue is the letters of its copies, the owner first.
+// Nodes are the letters from a on. A queue is the letters of its replicas, the owner first.
 struct PlannerFixture {
   explicit PlannerFixture(std::size_t nodes = 3) {
     layout.keeps_replicas = false;
@@ -75,7 +75,7 @@ using NodeCounts = std::vector<std::ptrdiff_t>;
 
 }  // namespace
 
-TEST_CASE("new nodes get their shares with the least number of copies") {
+TEST_CASE("new nodes get their shares with the fewest replica moves") {
   PlannerFixture f(6);
   for (const char* replicas : {"abc", "bca", "cab"}) f.add(replicas, QueueKind::with_members, 10);
   for (const char* replicas : {"a", "b", "c"}) f.add(replicas, QueueKind::single, 10);
@@ -99,7 +99,7 @@ TEST_CASE_FIXTURE(PlannerFixture, "the queues that come last stay if the earlier
   CHECK(places(2) == "a");
 }
 
-TEST_CASE_FIXTURE(PlannerFixture, "with fixed copies only the owners change") {
+TEST_CASE_FIXTURE(PlannerFixture, "with fixed replicas only the owners change") {
   add("ab", QueueKind::mirrored, 4);
   SUBCASE("by request") { layout.keeps_replicas = true; }
   SUBCASE("by policy") {
@@ -120,7 +120,7 @@ TEST_CASE_FIXTURE(PlannerFixture, "the partitions of each queue are spread, also
     CHECK(std::ranges::is_permutation(places(first) + places(first + 1) + places(first + 2), std::string("abc")));
 }
 
-TEST_CASE("copies go to different zones, even if that makes the shares uneven") {
+TEST_CASE("replicas go to different zones, even if that makes the shares uneven") {
   PlannerFixture f(4);
   for (const char letter : {'b', 'c'}) f.node(letter).zone = 0;
   f.add("ab", QueueKind::mirrored, 6);
@@ -128,7 +128,7 @@ TEST_CASE("copies go to different zones, even if that makes the shares uneven") 
   CHECK(f.replicas() == NodeCounts{2, 2, 2, 6});
 }
 
-TEST_CASE("a missing member goes to the node with the fewest copies") {
+TEST_CASE("a missing member goes to the node with the fewest replicas") {
   PlannerFixture f(4);
   f.add("c", QueueKind::single).is_selected = false;
   f.add("ab", QueueKind::with_members).wanted_replicas = 3;
@@ -156,12 +156,12 @@ TEST_CASE_FIXTURE(PlannerFixture, "a queue without a majority does not move") {
   CHECK(plan() == 0);
 }
 
-TEST_CASE_FIXTURE(PlannerFixture, "a decommission reduces the copies only if too few nodes stay") {
+TEST_CASE_FIXTURE(PlannerFixture, "a decommission reduces the number of replicas only if too few nodes stay") {
   decommission('a');
   add("ab", QueueKind::with_members);
   add("abc", QueueKind::with_members);
   add("abc", QueueKind::mirrored).has_fixed_nodes = true;
-  SUBCASE("a node that could take a copy is away") {
+  SUBCASE("a node that could take a replica is away") {
     exclude('c');
     plan();
     CHECK(places(0) == "ab");
@@ -187,7 +187,7 @@ TEST_CASE("planning in small steps gives the same wave") {
   CHECK(std::ranges::equal(at_once.wave(), in_steps.wave(), {}, &PlannedMove::move, &PlannedMove::move));
 }
 
-TEST_CASE("every layout without zones and partitions ends with copies that differ by one at most") {
+TEST_CASE("every layout without zones and partitions ends with replica counts that differ by one at most") {
   Rng rng(1);
   for (int round = 0; round < 100; ++round) {
     PlannerFixture f(2 + rng.below(6));
@@ -205,7 +205,7 @@ TEST_CASE("every layout without zones and partitions ends with copies that diffe
   }
 }
 
-TEST_CASE("a node gets only as many copies as fit on its disk, whatever the aim is") {
+TEST_CASE("a node gets only as many replicas as fit on its disk, whatever the aim is") {
   PlannerFixture planner(4);
   planner.add("abc", QueueKind::with_members, 12);
   SUBCASE("for missing members") {

@@ -84,7 +84,7 @@ TEST_CASE("a subscription ends with the last of its filters") {
   CHECK(client.rig.registry.subscriptions() == 0);
 }
 
-TEST_CASE("a silent gRPC client is asked, and closed unless it answers") {
+TEST_CASE("an idle gRPC client gets a liveness check, and is closed unless it answers") {
   GrpcClient client;
   client.set_up();
   CHECK(client.session.tick(20'000));

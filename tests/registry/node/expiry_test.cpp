@@ -6,7 +6,7 @@
 
 namespace warren::registry::testing {
 
-TEST_CASE("a silent instance is unhealthy after 15 s and gone after 30 s, and a beat makes it healthy") {
+TEST_CASE("an instance without beats is unhealthy after 15 s and gone after 30 s, and a beat makes it healthy") {
   Rig rig;
   const auto is_unhealthy = [&] { return rig.store.list(named("shop"))->instances.at(0)->is_unhealthy; };
   rig.call(registration(1, Lifetime::beats));
@@ -45,7 +45,7 @@ TEST_CASE("no instance expires for a time in which its beats could not reach the
   CHECK(rig.ports() == Ports{1});
 }
 
-TEST_CASE("a silent instance expires while the leader reaches a node only through another one") {
+TEST_CASE("an instance without beats expires while the leader reaches a node only through another one") {
   Rig rig;
   rig.call(registration(1, Lifetime::beats));
   rig.view.unreachable = {NodeId(2)};

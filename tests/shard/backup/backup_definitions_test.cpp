@@ -37,7 +37,7 @@ struct ThreeNodes {
   Catalog catalog;
 };
 
-TEST_CASE_FIXTURE(ThreeNodes, "the first node of a restored cluster is the only copy of each durable queue") {
+TEST_CASE_FIXTURE(ThreeNodes, "the first node of a restored cluster holds the only replica of each durable queue") {
   const VhostId vhost = catalog.find_vhost("/")->id;
   const QueueDefinition& before = *catalog.find_queue(vhost, "kept");
   REQUIRE(before.mirrors.size() == 2);

@@ -56,7 +56,7 @@ struct ReplicationFixture : shard::testing::QueueHostFixture {
   broker::QueueDefinition definition;
 };
 
-// This node has just been given a quorum queue of two members, and has not compared its copy yet.
+// This node has just been given a quorum queue of two members, and has not compared its replica yet.
 struct CandidateFixture : shard::testing::MirroredHostFixture {
   CandidateFixture() {
     wal.begin({});
@@ -235,7 +235,7 @@ TEST_CASE_FIXTURE(CandidateFixture, "a candidate serves and replicates only when
   CHECK(last_sent<mirror::StartReplication>().replication_id != 0);
 }
 
-TEST_CASE_FIXTURE(CandidateFixture, "a candidate that has lost keeps its stamp, and shows it to the winner") {
+TEST_CASE_FIXTURE(CandidateFixture, "a candidate that has lost keeps its version, and shows it to the winner") {
   answer(4);
   REQUIRE(proposals.size() == 1);
   apply(proposals.front().command);

@@ -135,7 +135,7 @@ TEST_CASE_FIXTURE(BarriersFixture, "without a reply, publishes wait until the ro
 TEST_CASE_FIXTURE(BarriersFixture, "a barrier without publishes before it ends early, and causes no nack") {
   barriers.start(kOldEpoch, kOwner, kRoute, false, 0);
   CHECK(send("one"));
-  SUBCASE("the former owner is silent") { barriers.on_peer_absent(kFormerOwner); }
+  SUBCASE("the former owner is unresponsive") { barriers.on_peer_absent(kFormerOwner); }
   SUBCASE("the reply is late") { barriers.expire(2000); }
   CHECK(take_released() == Keys{"one"});
   CHECK(barriers.take_abandoned().empty());

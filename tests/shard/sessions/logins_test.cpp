@@ -1,4 +1,4 @@
-// Logins that wait: for their delay after failures, and for the driver's check of a slow hash.
+// Logins that must wait, either for the delay after failed attempts or for the driver to check a slow password hash.
 #include <doctest/doctest.h>
 
 #include <string>

@@ -17,7 +17,7 @@ using shard::testing::kPeerNode;
 
 namespace {
 
-// A node with a copy of a mirrored queue, whose messages have the letters of `keys` as their routing keys.
+// A node with a replica of a mirrored queue, whose messages have the letters of `keys` as their routing keys.
 struct Replica : shard::testing::MirroredHostFixture {
   explicit Replica(std::string_view keys) {
     storage.enabled = true;
@@ -116,7 +116,7 @@ TEST_CASE_FIXTURE(DamagedReplica,
   CHECK(repairs.idle());
 }
 
-TEST_CASE_FIXTURE(DamagedReplica, "a chunk that cannot be read is written again from another copy") {
+TEST_CASE_FIXTURE(DamagedReplica, "a chunk that cannot be read is written again from another replica") {
   Replica other("abc");
   CHECK_FALSE(read(false, persist::IoErrorKind::failed));
   ask(other);
@@ -138,7 +138,7 @@ TEST_CASE_FIXTURE(DamagedReplica, "a chunk that cannot be read loses no message,
   CHECK(repairs.counts().damaged_chunks == 1);
 }
 
-TEST_CASE_FIXTURE(DamagedReplica, "only the messages that no copy has are lost") {
+TEST_CASE_FIXTURE(DamagedReplica, "only the messages that no replica has are lost") {
   Replica other("ab");
   read();
   ask(other);
@@ -151,7 +151,7 @@ TEST_CASE_FIXTURE(DamagedReplica, "only the messages that no copy has are lost")
   CHECK(repairs.idle());
 }
 
-TEST_CASE_FIXTURE(DamagedReplica, "a reader waits for a copy that does not answer, which is asked again") {
+TEST_CASE_FIXTURE(DamagedReplica, "a reader waits for a replica that does not answer, which is asked again") {
   read();
   step();
   CHECK(sent.size() == 1);
@@ -225,7 +225,7 @@ TEST_CASE("repairs that must take turns stay open until the last chunk is writte
   }
   const std::size_t chunks = damaged.job.writes.size();
 
-  // The other copy does not answer.
+  // The other replica does not answer.
   std::set<Position> asked;
   for (int turn = 0; turn < 6; ++turn) {
     damaged.step();

@@ -295,7 +295,7 @@ TEST_CASE("delivery counts are recovered from a checkpoint and the later records
         std::vector<CountRun>{{2, 2, 1}, {3, 3, 2}});
 }
 
-TEST_CASE("a stamp is void if it covers messages that bypassed the WAL and never reached the store") {
+TEST_CASE("a version is void if it covers messages that bypassed the WAL and never reached the store") {
   for (const bool is_stored : {true, false}) {
     shard::RecoveredQueues queues;
     broker::WalRecord version, direct;

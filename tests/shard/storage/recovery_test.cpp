@@ -135,7 +135,7 @@ TEST_CASE("recovery erases chunks without live messages in the job that writes o
   CHECK(take_bodies(node, "q") == "0* 39");
 }
 
-TEST_CASE("a queue whose declaration was synced and not applied keeps its messages, whatever the number of shards") {
+TEST_CASE("a queue whose declaration was fsynced and not applied keeps its messages, whatever the number of shards") {
   for (const ShardIndex shards : {2, 1, 3, 4}) {
     DiskNode node(2);
     const SessionId client = node.connect(1);

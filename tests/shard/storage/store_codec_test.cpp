@@ -48,7 +48,7 @@ TEST_CASE("keys and values have the documented format") {
         literal("\xac\x02\x00\x00") + record + literal("\x02\x05\x01") + record);
 }
 
-TEST_CASE("chunk keys sort by queue, level and position") {
+TEST_CASE("chunk keys sort by queue, priority and position") {
   std::vector<broker::ChunkKey> keys;
   for (const std::uint64_t queue : {1u, 2u, 256u})
     for (const broker::Priority priority : {0, 1, 200, 255})
@@ -140,8 +140,8 @@ TEST_CASE("truncated or extended keys and values are rejected") {
 
 TEST_CASE("impossible numbers are rejected before memory is allocated for them") {
   const std::string huge = literal("\xff\xff\xff\xff\xff\xff\xff\xff\x7f");
-  CHECK_FALSE(decode_queue_meta(kQueueKey, literal("\x01") + huge));              // levels
-  CHECK_FALSE(decode_queue_meta(kQueueKey, literal("\x01\x81\x02")));             // 257 levels
+  CHECK_FALSE(decode_queue_meta(kQueueKey, literal("\x01") + huge));              // priorities
+  CHECK_FALSE(decode_queue_meta(kQueueKey, literal("\x01\x81\x02")));             // 257 priorities
   CHECK_FALSE(decode_chunk_meta(kChunkKey, huge + literal("\x01\x01\x00\x00")));  // span
   CHECK_FALSE(decode_chunk_meta(kChunkKey, literal("\x05\x01\x01\x00") + huge));  // words
   CHECK_FALSE(decode_chunk_meta(kChunkKey, literal("\x05\x00\x01\x00\x00")));     // no message
@@ -165,7 +165,7 @@ TEST_CASE("random bytes are rejected, or decoded within bounds") {
   }
 }
 
-TEST_CASE("the progress of a WAL, the state of a copy and the mark of damage keep their format") {
+TEST_CASE("the WAL progress, the replica state and the damage mark keep their format") {
   const WalProgress progress{258, 300, 5, true};
   CHECK(progress_key(258) == literal("progress\x00\x00\x01\x02"));
   CHECK(encoded(progress) == literal("\xac\x02\x05\x01"));
@@ -179,7 +179,7 @@ TEST_CASE("the progress of a WAL, the state of a copy and the mark of damage kee
   CHECK(decode_damage(encode_damage(QueueId(300)).view()) == QueueId(300));
 }
 
-TEST_CASE("a copy that comes from the store is not verified") {
+TEST_CASE("a replica that comes from the store is not verified") {
   const broker::ReplicaState verified{{Epoch(2), 300}, broker::Trust::verified};
   CHECK(decode_replica_state(replica_state_key(QueueId(1)), encoded(verified)).value().state ==
         broker::ReplicaState{verified.version, broker::Trust::unverified});

@@ -362,7 +362,7 @@ TEST_CASE("records of a deleted queue are erased") {
   CHECK(job->checkpoints.size() == 1);
 }
 
-TEST_CASE("the store learns of a sync after a second, or at once during a stop") {
+TEST_CASE("the store learns of an fsync after a second, or at once during a stop") {
   SchedulerFixture world;
   world.publish(world.create_queue("q"), 1);
   CHECK_FALSE(world.scheduler.next(world.now));

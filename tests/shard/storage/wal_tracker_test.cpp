@@ -231,7 +231,7 @@ TEST_CASE("only writes with definitions are numbered") {
   }
 }
 
-TEST_CASE("a write of transient definitions, deliveries and acks needs no sync, unless something waits for it") {
+TEST_CASE("a write of transient definitions, deliveries and acks needs no fsync, unless something waits for it") {
   WalTracker tracker(enabled_settings());
   tracker.write_definition({"a", "1", false});
   tracker.write_transient_definition({"b", "2", false});
@@ -312,7 +312,7 @@ TEST_CASE("one large message that awaits the store does not pause all publishers
   CHECK(tracker.is_full());
 }
 
-TEST_CASE("the replacement of a chunk lasts until its write is synced") {
+TEST_CASE("the replacement of a chunk lasts until its write is fsynced") {
   TestTracker tracker;
   tracker.ensure_buffer();
   tracker.records().chunk_dropped(kOne, 0, 1, 2);

@@ -74,7 +74,7 @@ void ClusterChecks::observe(Member& member) {
       ++counts["elections won"];
       sim_.log("{} leads in term {} of generation {:x}", member.identity.name, status.term, generation);
     }
-    // A single-member controller does not sync its term. After a power loss it may use a term again that no other node
+    // A single-member controller does not fsync its term. After a power loss it may use a term again that no other node
     // has seen.
     if (found->second.first == self.first && controller->is_only_member()) found->second = self;
     if (found->second != self)

@@ -48,7 +48,8 @@ void World::plan_upgrade() {
   sim_.log("the founder has feature level {} until it is upgraded", level);
 }
 
-// The level then rises among the elections that follow a restart. It may also have risen because the node was removed.
+// The feature level then rises among the elections that follow a restart. It may also have risen because the node was
+// removed.
 void World::upgrade_at_times(Member& member) {
   cluster::NodeIdentity& identity = member.identity;
   if (identity.feature_level == kFeatureLevel || processes_ == 0) return;

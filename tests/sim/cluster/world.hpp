@@ -184,8 +184,8 @@ class World {
   // A process that starts finds that the ports of ended processes refuse connections.
   void report_refusals_at_start(Member& observer);
 
-  // disks/unhealthy_disks.cpp
-  // For a while the syncs of this node hang, fail or are slow, or those of all nodes are slow.
+  // disks/unhealthy_disks.cpp For a while the fsyncs of this node hang, fail or are slow, or those of all nodes are
+  // slow.
   void sicken_disk(Member& member);
   void report_disks();
 
@@ -350,7 +350,7 @@ class World {
   Micros random(Micros bound) { return static_cast<Micros>(rng_.below(static_cast<std::uint64_t>(bound))); }
   // The duration of a fault. `usual_max`: its bound with the default timeouts.
   Micros random_duration(Micros usual_max) { return random(timeouts_.stretch(usual_max)); }
-  // Whether the workload has queues with copies on several nodes, or with partitions.
+  // Whether the workload has queues with replicas on several nodes, or with partitions.
   bool has_distributed_queues() const { return mix_ == Mix::mirrors || mix_ == Mix::partitions || mix_ == Mix::swarm; }
   Micros trigger_random(Micros bound) {
     return static_cast<Micros>(trigger_rng_.below(static_cast<std::uint64_t>(bound) + 1));

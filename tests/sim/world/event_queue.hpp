@@ -20,7 +20,7 @@ enum class EventKind : std::uint8_t {
   tick,   // the timer of a shard expires
   wake,   // a client acts
   start,  // the node restarts
-  sync,   // a WAL sync ends
+  sync,   // a WAL fsync ends
   wal_retry,
   job,            // a store job ends
   load,           // a chunk read ends

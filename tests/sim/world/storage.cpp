@@ -29,7 +29,7 @@ void Storage::plan(EventKind kind, std::uint32_t shard, Micros more) {
   events_.add(sim_.now + disk_.latency() + more, kind, shard);
 }
 
-// `kind`: a sync of the WAL, or a job of the store.
+// `kind`: an fsync of the WAL, or a job of the store.
 void Storage::plan_sync(EventKind kind, std::uint32_t shard) {
   meter_.begin(writer_of(kind, shard), 0, sim_.now);
   plan(kind, shard, disk_.settings().sync_delay + (kind == EventKind::job ? plan_.job_delay : 0));
@@ -69,7 +69,7 @@ void Storage::append(std::uint32_t number, SplicedBytes chunk, Inputs& inputs) {
   update_writer(number, inputs);
 }
 
-// Handles the state of the writer: an error, bytes to sync, a segment to preallocate.
+// Handles the state of the writer: an error, bytes to fsync, a segment to preallocate.
 void Storage::update_writer(std::uint32_t number, Inputs& inputs) {
   ShardStorage& shard = shards_[number];
   persist::WalWriter& writer = *shard.writer;
@@ -133,7 +133,7 @@ void Storage::end_sync(std::uint32_t number, Inputs& inputs) {
   inputs.push_back(std::move(news));
 }
 
-// The WAL is healthy again after the sync that follows.
+// The WAL is healthy again after the fsync that follows.
 void Storage::retry(std::uint32_t number) {
   ShardStorage& shard = shards_[number];
   if (shard.sync || !shard.writer->retry()) return plan(EventKind::wal_retry, number, kRetry);

@@ -1,4 +1,4 @@
-// Storage of a simulated node: WAL writers with their syncs, store jobs and recovery.
+// Storage of a simulated node: WAL writers with their fsyncs, store jobs and recovery.
 #pragma once
 
 #include <cstdint>
@@ -27,7 +27,7 @@ struct StoragePlan {
   shard::Thresholds ceilings;
   std::uint64_t segment_bytes = 8192;
   DiskSettings disk;
-  // How much longer a store job takes than a WAL sync. Confirms then overtake the messages that bypass the WAL.
+  // How much longer a store job takes than a WAL fsync. Confirms then overtake the messages that bypass the WAL.
   Micros job_delay = 0;
   std::uint64_t interrupt_each = 0;  // one recovery in N is interrupted; 0: none
 };
@@ -67,7 +67,7 @@ class Storage {
   std::uint64_t segments_kept() const { return plan_.node.segments_kept; }
   // Whether a store job of the shard is in progress.
   bool has_job(std::uint32_t shard) const { return shards_[shard].job.has_value(); }
-  // Whether the next recovery will give up the Raft log. Requires: no process runs.
+  // Whether the next recovery will discard the Raft log. Requires: no process runs.
   bool may_lack_definitions(const Now& now) const;
   // Whether a disk operation has failed since the last start.
   bool failed() const { return failed_; }

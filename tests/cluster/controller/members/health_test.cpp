@@ -141,7 +141,7 @@ TEST_CASE_FIXTURE(JudgingLeader, "the former wait of a failed disk does not excu
   CHECK(run(100) == "3:failed");
 }
 
-TEST_CASE_FIXTURE(JudgingLeader, "a commit on a busy device may take several times as long as the syncs of peers") {
+TEST_CASE_FIXTURE(JudgingLeader, "a commit on a busy device may take several times as long as the fsyncs of peers") {
   disks = {DiskStatus{1000, 250}, DiskStatus{1000, 1800}, kFast};
   CHECK(run(1000) == "");
   disks[1].wait_ms = 4000;
@@ -156,7 +156,7 @@ TEST_CASE("two disks of five that wait at once count as failed only after ten se
   CHECK(leader.run(200) == "2:failed 3:failed");
 }
 
-TEST_CASE_FIXTURE(JudgingLeader, "slow syncs do not count while the other disks stall for as long") {
+TEST_CASE_FIXTURE(JudgingLeader, "slow fsyncs do not count while the other disks stall for as long") {
   disks[2] = DiskStatus{200'000, 0};
   for (int stall = 0; stall < 10; ++stall) {
     disks[0] = disks[1] = DiskStatus{1000, 300};

@@ -52,7 +52,7 @@ TEST_CASE("a disc node counts as alive once the catalog lists it as running, bef
   CHECK(cluster.add_vhost(2, "again", 300) == "");
 }
 
-TEST_CASE("a silent node is marked as down within a second, and registers itself when it returns") {
+TEST_CASE("an unresponsive node is marked as down within a second, and registers itself when it returns") {
   ControllerCluster cluster;
   cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
   for (const std::uint32_t victim : {3u, 2u, 1u}) {
@@ -97,7 +97,7 @@ TEST_CASE("the process of an unreachable node counts as ended when that is known
   CHECK_FALSE(may_return(3));
 }
 
-TEST_CASE("a silent node is given up at the wait limit, and until it is back") {
+TEST_CASE("an unresponsive node is considered failed at the wait limit, and until it is back") {
   ControllerCluster cluster;
   cluster.settings.wait_limit_ms = 5000;
   cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
@@ -112,7 +112,7 @@ TEST_CASE("a silent node is given up at the wait limit, and until it is back") {
   CHECK(considered_failed().empty());
 }
 
-TEST_CASE("being marked as up does not restart the wait for a node that stays silent") {
+TEST_CASE("being marked as up does not restart the wait for a node that stays unresponsive") {
   ControllerCluster cluster;
   cluster.settings.wait_limit_ms = 5000;
   cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
@@ -124,7 +124,7 @@ TEST_CASE("being marked as up does not restart the wait for a node that stays si
   CHECK(failed_nodes(observer.peer_states(cluster.now)) == std::vector{NodeId(3)});
 }
 
-TEST_CASE("a node that has ended is not given up while the majority for its failover is only silent") {
+TEST_CASE("a node that has ended is not considered failed while the majority for its failover is only unresponsive") {
   ControllerCluster cluster;
   cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
   Controller& observer = *cluster.node(1).controller;
@@ -137,7 +137,7 @@ TEST_CASE("a node that has ended is not given up while the majority for its fail
   CHECK(failed_nodes(observer.peer_states(cluster.now)) == std::vector{NodeId(2), NodeId(3)});
 }
 
-TEST_CASE("a shorter silence has no effect") {
+TEST_CASE("a shorter unresponsive period has no effect") {
   ControllerCluster cluster;
   cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
   const Revision before = cluster.node(1).catalog->revision();
@@ -174,7 +174,7 @@ TEST_CASE("a node whose port has refused connections for a moment keeps its proc
   CHECK(listed().running);
   for (const std::uint32_t at : {1u, 2u})
     CHECK(cluster.node(at).controller->peer_states(cluster.now) == broker::PeerStates{});
-  // A later silence is no end either.
+  // Nor does a later unresponsive period prove that the process has ended.
   cluster.node(3).disconnected = true;
   cluster.advance(3000);
   CHECK(listed().may_return);

@@ -94,7 +94,7 @@ TEST_CASE("no change is rejected if the majority returns in time") {
   CHECK_FALSE(cluster.node(1).admin_replies.back().error.has_value());
 }
 
-TEST_CASE("the change of a client waits for a silent majority, and that of an operator does not") {
+TEST_CASE("a client's change waits for an unresponsive majority, but an operator's does not") {
   ControllerCluster cluster;
   cluster.start({Kinds::disc, Kinds::disc, Kinds::disc});
   cluster.node(2).disconnected = cluster.node(3).disconnected = true;

@@ -24,7 +24,7 @@ struct MeteredDisk {
 
 }  // namespace
 
-TEST_CASE_FIXTURE(MeteredDisk, "the time of a sync is the median of the recent ones") {
+TEST_CASE_FIXTURE(MeteredDisk, "the reported fsync time is the median of the recent ones") {
   CHECK(status_after() == DiskStatus{});
   for (const auto duration : {kMs, 900 * kMs, 2 * kMs}) sync(duration);
   CHECK(status_after() == DiskStatus{2000, 0});
@@ -33,7 +33,7 @@ TEST_CASE_FIXTURE(MeteredDisk, "the time of a sync is the median of the recent o
   CHECK(status_after().sync_us == 20'000);
 }
 
-TEST_CASE_FIXTURE(MeteredDisk, "large syncs and commits of the store do not show the speed of a disk") {
+TEST_CASE_FIXTURE(MeteredDisk, "large fsyncs and store commits do not show the speed of a disk") {
   sync(50 * kMs, 1 << 20);
   sync(50 * kMs, 0, true, false);
   CHECK(status_after() == DiskStatus{});
@@ -57,7 +57,7 @@ TEST_CASE_FIXTURE(MeteredDisk, "a disk waits once an operation takes longer than
   CHECK(status_after().wait_ms == 0);
 }
 
-TEST_CASE_FIXTURE(MeteredDisk, "a disk that answers syncs during a long commit is only busy, for ten seconds") {
+TEST_CASE_FIXTURE(MeteredDisk, "a disk that answers fsyncs during a long commit is only busy, for ten seconds") {
   meter.begin(1, 0, now);
   CHECK(status_after(900 * kMs).wait_ms == 900);
   sync(100 * kMs);

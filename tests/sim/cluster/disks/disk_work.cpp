@@ -127,8 +127,8 @@ std::vector<NodeId> holders_of(const broker::QueueDefinition& queue) {
   return holders;
 }
 
-// A restart ends a repair, and without mirrors no catch-up finds the corrupt chunk again. So such a queue keeps a copy
-// for which it has waited until its messages of earlier epochs are consumed (docs/internals/election.md).
+// A restart ends a repair, and without mirrors no catch-up finds the corrupt chunk again. So such a queue keeps a
+// replica for which it has waited until its messages of earlier epochs are consumed (docs/internals/election.md).
 bool may_keep_unmerged(const Member* owner, const broker::QueueDefinition& queue) {
   if (owner == nullptr || !queue.mirrors.empty() || !owner->host_of(queue).has(queue.ref.id)) return false;
   const broker::PositionSet positions = owner->host_of(queue).queue(queue.ref.id).messages().positions();
@@ -167,7 +167,7 @@ void DiskWork::check_repairs() {
   if (!await_repair()) return;
   const auto is_damaged = [](const auto& entry) { return entry.second.damaged; };
   for (int round = 0; round < 2; ++round) {
-    // Chunks that no other copy had stay corrupt, and a mirror would need them.
+    // Chunks that no other replica had stay corrupt, and a mirror would need them.
     if (has_victim() && std::ranges::any_of(victim_->storage->disk().values(), is_damaged)) return;
     victim_ = nullptr;
     world_.losses_.on_repaired();
@@ -206,7 +206,7 @@ void DiskWork::damage_all_but_one() {
     if (member.get() == &intact) continue;
     const Disk undamaged(disk);
     const std::string text = damage_files(disk, rng_);
-    // A majority that has given up the controller's log would need an operator.
+    // A majority that has discarded the controller's log would need an operator.
     if (member->storage->may_lack_definitions(world_.clock(*member))) {
       disk.restore(undamaged);
       continue;

@@ -43,19 +43,19 @@ class DiskWork {
   bool can_restore(const Member& member) const;
   // Requires: can_damage().
   void damage(Member& member, bool prefers_snapshot);
-  // Describes a copy that is not intact or not in sync; empty: there is none.
+  // Describes a replica that is not intact or not in sync; empty: there is none.
   std::string find_unrepaired() const;
   bool await_repair();
-  // Damages the WALs of all nodes but one, so that elections must merge their copies. At times the intact node
-  // misses them.
+  // Damages the WALs of all nodes but one, so that elections must merge their replicas. At times the intact node misses
+  // them.
   void damage_all_but_one();
 
   World& world_;
   Rng rng_;
   std::map<MemberIndex, Snapshot> snapshots_;
   Member* victim_ = nullptr;
-  // The queues that had a second copy when the victim was damaged, if that was the only fault. A copy that is made
-  // later cannot repair a chunk.
+  // The queues that had a second replica when the victim was damaged, if that was the only fault. A replica that is
+  // created later cannot repair a chunk.
   std::set<QueueId> repairable_;
 };
 

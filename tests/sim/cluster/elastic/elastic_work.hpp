@@ -15,7 +15,7 @@ namespace warren::sim::multi_node {
 
 class World;
 
-// The command that transfer_queue proposes for a node that has no in-sync copy.
+// The command that transfer_queue proposes for a node that has no in-sync replica.
 broker::MoveQueue move_owner(const broker::QueueDefinition& queue, NodeId to);
 
 class ElasticWork {

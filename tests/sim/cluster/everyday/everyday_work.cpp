@@ -39,7 +39,7 @@ void EverydayWork::run() {
   rng_.one_in(2) ? run_redeclaration_during_cut() : run_exit_during_cut();
 }
 
-// A pair has no majority for its quorum queue meanwhile, and waits for a node that is only silent.
+// A pair has no majority for its quorum queue meanwhile, and waits for a node that is only unresponsive.
 void EverydayWork::run_absent_node() {
   SimContext& sim = world_.sim_;
   Member& absent = node(any_node());

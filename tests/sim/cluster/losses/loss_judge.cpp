@@ -23,7 +23,7 @@ std::optional<std::string_view> LossJudge::reason_for_loss(const MessageKey& mes
   }
   if (fate == ReplicaFate::corrupt || fate == ReplicaFate::destroyed) return "every copy is damaged";
   if (fate == ReplicaFate::forgotten) return "its last node was removed";
-  // This is outside the fault model, and only retained copies make up for it.
+  // This is outside the fault model, and only retained replicas make up for it.
   if (has_old_snapshot_at_first_level_ && ledger_.has_replica(message, ReplicaFate::destroyed))
     return "old snapshot at level 1";
   return std::nullopt;
@@ -57,7 +57,7 @@ void LossJudge::check(const ReplicaLedger::EndedReplicas& ended) {
     if (!is_owed || (publish != nullptr && publish->transient)) continue;
     if (ledger_.fate_of(message) == ReplicaFate::erased && !accepts_loss(message))
       return sim_.fail("no node erases the last intact copy", "{}", describe(message));
-    // The first level keeps a former mirror only while the queue has other ones.
+    // Feature level 1 keeps a former mirror only while the queue has other ones.
     if (is_dropped_early && level_ >= kRetainedReplicas.level && ledger_.intact_replicas(message) == 1 &&
         !reason_for_loss(message))
       return sim_.fail("a mirrored message keeps its second copy", "{}", describe(message));
@@ -107,7 +107,7 @@ void LossJudge::on_catalog(const broker::Catalog& catalog) {
     if (version <= known.version) return;
     if (queue.has_members() && queue.history->last_split_epoch) forced_.insert(queue.name);
     known = {version, queue.name, queue.has_members() ? broker::members_of(queue) : std::vector<NodeId>()};
-    // The catalog does not retain a mirror that loses its place at the first level, even if the level rises later.
+    // The catalog does not retain a mirror that loses its place at feature level 1, even if the level rises later.
     if (catalog.feature_level() < kRetainedReplicas.level) ledger_.forget_former_mirrors(queue.ref.id);
     ledger_.on_assignment(queue);
     if (queue.retained->empty()) return;
@@ -140,7 +140,7 @@ void LossJudge::observe(const Member& member, ShardIndex index, bool has_new_cat
   shard.queues().divergent().for_each([&](const shard::HeldMessages& held) {
     const broker::QueueDefinition& queue = held.queue.definition;
     if (republished_.insert(queue.name).second) ++checks_.counts["queues with divergent messages"];
-    // Messages are set aside at the start of a process, or when a catalog is replaced.
+    // Divergent messages are taken out of their queue when a process starts, or when a catalog is replaced.
     if (!has_new_catalog && member.started_at != sim_.now) return;
     republished_messages_.merge(ledger_.messages_at(member.identity.self, queue.ref.id, held.messages.positions()));
     held.messages.for_each_in_memory([&](const broker::QueuedMessage& queued, bool) {

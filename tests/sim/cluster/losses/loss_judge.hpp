@@ -34,7 +34,7 @@ class LossJudge {
   enum class Damage : std::uint8_t { chunks, files, old_snapshot };
   // Requires: the node does not run, unless only its chunks are damaged.
   void on_damage(const Member& member, Damage damage);
-  // All copies have caught up since the last damage.
+  // All replicas have caught up since the last damage.
   void on_repaired() { damaged_.clear(); }
   // An operator asks to remove the node without a decommission.
   void on_forget_requested(NodeId node) { to_forget_.insert(node); }

@@ -124,7 +124,7 @@ void ReplicaLedger::on_assignment(const broker::QueueDefinition& queue) {
     const auto& [node, id, position] = place;
     if (id != queue.ref.id || replica->fate != ReplicaFate::intact) continue;
     if (queue.is_stored_on(node)) {
-      // The node may still have to apply the entry that has released its copy.
+      // The node may still have to apply the entry that has released its replica.
       replica->is_spare &= node != queue.owner && !contains(queue.in_sync, node);
       continue;
     }

@@ -31,7 +31,7 @@ std::size_t number_of(const broker::Message& message);
 enum class ReplicaFate : std::uint8_t {
   intact,
   unsynced,   // a crash has taken it before it was durable
-  released,   // its node has erased it after the queue had moved on to other copies
+  released,   // its node has erased it after the queue had moved on to other replicas
   corrupt,    // its chunk cannot be read, but the queue still lists it
   destroyed,  // recovery has not found it on a damaged disk
   forgotten,  // an operator has removed its node
@@ -40,7 +40,7 @@ enum class ReplicaFate : std::uint8_t {
 
 class ReplicaLedger {
  public:
-  // A copy has just ended, although no owner has removed the message.
+  // A copy of the message has just been lost or erased, although no owner has removed the message.
   struct EndedReplica {
     MessageKey message;
     bool is_dropped_early = false;  // by a former mirror whose successors are not in sync
@@ -64,14 +64,14 @@ class ReplicaLedger {
   void on_chunk_read(NodeId node, const shard::ChunkReply& reply);
   void on_forgotten(NodeId node);
 
-  // `intact` if a copy is, and otherwise the fate of the copy that has ended last. Unsynced and released copies do not
-  // count, so `unsynced` means that there was no other one.
+  // Returns `intact` if any copy of the message is, and otherwise the fate of the copy that ended last. Unsynced and
+  // released copies do not count, so `unsynced` means that there was no other copy.
   ReplicaFate fate_of(const MessageKey& message) const;
   std::size_t intact_replicas(const MessageKey& message) const;
   bool has_replica(const MessageKey& message, ReplicaFate fate) const;
   // Returns the messages that the node's disk has at these positions of the queue.
   std::set<MessageKey> messages_at(NodeId node, QueueId queue, const broker::PositionSet& positions) const;
-  // Lists its copies, for the report of a violation.
+  // Lists the message's copies, for the report of a violation.
   std::string describe(const MessageKey& message) const;
 
  private:
@@ -83,7 +83,7 @@ class ReplicaLedger {
     ReplicaFate fate = ReplicaFate::intact;
     Micros since = 0;                            // it has had this fate
     Epoch ended_in = {};                         // of its queue, when this class learned of its end
-    bool is_spare = false;                       // the queue has moved on to other copies
+    bool is_spare = false;                       // the queue has moved on to other replicas
     std::optional<broker::ChunkKey> chunk = {};  // none: only the WAL has it
   };
   struct History {

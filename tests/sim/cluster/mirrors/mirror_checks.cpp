@@ -395,7 +395,7 @@ bool MirrorChecks::equal(const broker::QueueDefinition& queue, const std::string
     const Position other = find_difference(owner->host_of(queue).queue(id).messages(), *replica);
     if (other != 0) return *why = fmt::format("{} has another message at {:x} of {}", node.value, other, name), false;
     if (copied.ranges() == has.ranges()) continue;
-    // No mirror can get the messages that were damaged while the owner had the only copy.
+    // No mirror can get the messages that were damaged while the owner had the only replica.
     if (copied.without(has).empty() && has_corrupt_chunk(*owner, queue)) continue;
     *why = fmt::format("{} has{} at node {} and{} at node {}", name, to_text(has), queue.owner.value, to_text(copied),
                        node.value);

@@ -15,7 +15,7 @@ OverloadWork::OverloadWork(World& world, std::uint64_t seed)
 
   StoragePlan& plan = world.storage_plan_;
   if (kind_ == Kind::paused_node || rng_.one_in(2)) shrink(plan.ceilings, rng_);
-  // The scenarios rely on these two: a stuck target's letters fit, and a flood exceeds the credit.
+  // The scenarios rely on these two: a stuck target's dead letters fit, and a flood exceeds the credit.
   plan.ceilings.dead_record_bytes = shard::Thresholds().dead_record_bytes;
   // A job fails if its batch of up to 1 MiB floods the destination's node, which no real watermark allows.
   if (kind_ == Kind::message_job)

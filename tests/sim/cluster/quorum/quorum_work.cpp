@@ -59,7 +59,7 @@ void QuorumWork::operate(Member& at) {
 }
 
 void QuorumWork::observe(const Member& member, ShardIndex index, const shard::ShardEffects& effects) {
-  // The writes of a former process may have reached the disk without a sync.
+  // The writes of a former process may have reached the disk without an fsync.
   for (auto& [shard, wal] : wals_) {
     if (shard.first != member.index || wal.incarnation == member.identity.incarnation) continue;
     on_synced(member, wal, wal.last_write);
@@ -117,7 +117,7 @@ void QuorumWork::on_new_catalog(const broker::Catalog& catalog) {
     group.needed_replicas =
         broker::majority_of(*queue) - std::min<std::size_t>(queue->group->vacant_seats, broker::majority_of(*queue));
     if (!has_changed) continue;
-    // A new member cannot get a message that only an unmerged copy has. The judge of losses follows that copy.
+    // A new member cannot get a message that only an unmerged replica has. The judge of losses follows that replica.
     for (const std::size_t number : group.confirmed) {
       const auto has_it = [&](NodeId node) { return synced_[number].contains(node); };
       if (std::ranges::none_of(queue->retained->protected_nodes(), has_it)) check_majority(number);

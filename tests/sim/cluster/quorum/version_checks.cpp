@@ -63,7 +63,7 @@ void VersionChecks::check_fence(const Member& member, const mirror::ReplicationM
                      sent.queue.epoch.value);
 }
 
-// An owner only removes messages of former epochs, so a copy that has caught up with it has all that are left.
+// An owner only removes messages of former epochs, so a replica that has caught up with it has all that are left.
 void VersionChecks::check_contents(const Member& member, const broker::QueueDefinition& queue) {
   const mirror::Mirror* replica = member.host_of(queue).mirrors().find(queue.ref.id);
   const Member* owner = world_.running(queue.owner);
@@ -78,7 +78,7 @@ void VersionChecks::check_contents(const Member& member, const broker::QueueDefi
                      member.identity.name, missing.count(), queue.name);
 }
 
-// Otherwise the next election could choose a copy that lacks what this owner has inherited and confirmed.
+// Otherwise the next election could choose a replica that lacks what this owner has inherited and confirmed.
 void VersionChecks::check_confirm(const Member& owner, const broker::QueueDefinition& queue) {
   if (queue.ref.epoch == Epoch(1) || queue.owner != owner.identity.self) return;
   const auto has_version = [&](NodeId node) {

@@ -18,10 +18,10 @@ class VersionChecks {
   // Requires: the world outlives it.
   explicit VersionChecks(World& world) : world_(world) {}
 
-  // The node has written this stamp of the queue to its WAL.
+  // The node has written this version of the queue to its WAL.
   void on_version(NodeId node, QueueId queue, const broker::ReplicaVersion& version);
-  // Call after every step, when its stamps are noted. Requires: no forced recovery has happened, because the epochs of
-  // two generations cannot be compared.
+  // Call after every step, when its versions are noted. Requires: no forced recovery has happened, because the epochs
+  // of two generations cannot be compared.
   void observe(const Member& member, ShardIndex index, const shard::ShardEffects& effects);
 
  private:

@@ -23,7 +23,7 @@ struct RegistryScene {
   SimContext& sim;
   ClusterChecks& cluster;
   ChangeChecks changes{sim, cluster};
-  Instant removal_ms = 0;     // of a silent instance
+  Instant removal_ms = 0;     // for an instance that sends no heartbeats
   Micros beat_gap_max = 0;    // an instance with a longer one between acknowledged beats may be removed
   std::uint64_t numbers = 0;  // for connections, requests and contents
   // The first list that any client got, by generation, service and time.

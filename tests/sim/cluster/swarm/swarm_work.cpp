@@ -284,7 +284,7 @@ void SwarmWork::inject_fault(Member& member) {
   if (has_faults_ && !world_.faults_off_ && world_.sim_.now >= faults_from_) run_one_of(kFaults, member);
 }
 
-// The owner of a queue with copies is away for longer than a failover and most timers of the queue take. It then
+// The owner of a queue with replicas is away for longer than a failover and most timers of the queue take. It then
 // returns with whatever it has decided meanwhile. Random freezes and cuts are rarely that long at that node.
 void SwarmWork::take_owner_away(const Member& at, bool is_frozen) {
   const broker::QueueDefinition* queue = at.up() ? any_queue(at, true) : nullptr;

@@ -51,8 +51,8 @@ class Disk {
   Micros latency() { return 1 + static_cast<Micros>(rng_.below(static_cast<std::uint64_t>(settings_.latency_max))); }
   // Ends the process or the power. All handles fail afterwards; the next process opens new ones.
   void crash(CrashKind kind);
-  // After this many further changes and syncs, the next one happens partly or not at all, and all operations fail until
-  // crash().
+  // After this many further changes and fsyncs, the next one happens partly or not at all, and all operations fail
+  // until crash().
   void crash_after_operations(std::uint64_t operations);
   void cancel_countdown() { counting_ = false; }
   // Whether the countdown has run out.

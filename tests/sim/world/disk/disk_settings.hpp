@@ -19,8 +19,8 @@ struct DiskSettings {
   std::uint64_t flip_each = 0;  // one crash in N flips a durable bit; 0: none
   std::uint64_t capacity_bytes = kUnlimitedBytes;
   Micros latency_max = kMilli;  // of one operation
-  Micros sync_delay = 0;        // each sync and commit takes this much longer
-  Micros hangs_until = 0;       // no sync or commit ends before this time
+  Micros sync_delay = 0;        // each fsync and commit takes this much longer
+  Micros hangs_until = 0;       // no fsync or commit ends before this time
 };
 
 enum class CrashKind : std::uint8_t {

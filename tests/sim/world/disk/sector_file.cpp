@@ -53,7 +53,7 @@ void SectorFile::sync_in_part(Rng& rng) {
 
 void SectorFile::crash(CrashKind kind, Rng& rng) {
   if (kind == CrashKind::power) return lose_power(rng);
-  // The page cache loses sectors that a failed sync dropped, once no process has the file open.
+  // The page cache loses sectors that a failed fsync dropped, once no process has the file open.
   std::string clean = platter_;
   clean.resize(std::max(cached_.size(), clean.size()), '\0');
   for (const Write& write : unsynced_)

@@ -24,12 +24,12 @@ class SectorFile {
   // Writes a prefix of the bytes, and sometimes another part of them.
   void write_in_part(std::uint64_t offset, std::string_view bytes, Rng& rng);
   void sync();
-  // Some sectors become durable. Later syncs treat the other ones as written, although they are not.
+  // Some sectors become durable. Later fsyncs treat the other ones as written, although they are not.
   void fail_sync(Rng& rng);
-  // Some sectors become durable. Later syncs write the other ones.
+  // Some sectors become durable. Later fsyncs write the other ones.
   void sync_in_part(Rng& rng);
   void crash(CrashKind kind, Rng& rng);
-  // Flips a durable bit, and reads see it. A later sync of an earlier write may still overwrite it.
+  // Flips a durable bit, and reads see it. A later fsync of an earlier write may still overwrite it.
   void flip_bit(Rng& rng);
 
   // The content after a power loss that loses all unsynced sectors.
@@ -48,7 +48,7 @@ class SectorFile {
 
   std::string cached_;
   std::string platter_;
-  std::vector<Write> unsynced_;  // since the last sync
+  std::vector<Write> unsynced_;  // since the last fsync
 };
 
 }  // namespace warren::sim

@@ -31,7 +31,7 @@ bool mixed_of(const std::string& bytes, const std::vector<std::string>& states) 
 
 }  // namespace
 
-TEST_CASE("a write is visible at once and durable after a sync") {
+TEST_CASE("a write is visible at once and durable after an fsync") {
   SectorFile file(2000);
   file.write(700, "hello");
   char seen[5];
@@ -64,7 +64,7 @@ TEST_CASE("a process crash keeps every write") {
   }
 }
 
-TEST_CASE("a power loss keeps synced data, and any sectors of later writes in any of their states") {
+TEST_CASE("a power loss keeps fsynced data, and any sectors of later writes in any of their states") {
   std::set<std::string> outcomes;
   bool all = false;
   bool none = false;
@@ -90,7 +90,7 @@ TEST_CASE("a power loss keeps synced data, and any sectors of later writes in an
   CHECK(outcomes.size() > 5);
 }
 
-TEST_CASE("sectors that a failed sync dropped become durable only when they are written again") {
+TEST_CASE("sectors that a failed fsync dropped become durable only when they are written again") {
   bool dropped = false;
   for (std::uint64_t seed = 1; seed <= kSectorSeeds; ++seed) {
     Rng rng(seed);
@@ -107,7 +107,7 @@ TEST_CASE("sectors that a failed sync dropped become durable only when they are 
   CHECK(dropped);
 }
 
-TEST_CASE("after a process crash the page cache has lost what a failed sync dropped, but no later write") {
+TEST_CASE("after a process crash the page cache has lost what a failed fsync dropped, but no later write") {
   bool forgotten = false;
   for (std::uint64_t seed = 1; seed <= kSectorSeeds; ++seed) {
     Rng rng(seed);
@@ -139,7 +139,7 @@ TEST_CASE("a partial write leaves old or new bytes and nothing else") {
   CHECK(outcomes.size() > 20);
 }
 
-TEST_CASE("a file that grew without a sync may have any smaller size after a power loss") {
+TEST_CASE("a file that grew without an fsync may have any smaller size after a power loss") {
   std::set<std::uint64_t> sizes;
   for (std::uint64_t seed = 1; seed <= kSectorSeeds; ++seed) {
     Rng rng(seed);

@@ -49,7 +49,7 @@ TEST_CASE("a file is not created twice, and a missing file is not opened") {
   CHECK(content(disk, "a").size() == 10);
 }
 
-TEST_CASE("synced data survives a power loss, whatever was written next to it") {
+TEST_CASE("fsynced data survives a power loss, whatever was written next to it") {
   for (std::uint64_t seed = 1; seed <= kFileSeeds; ++seed) {
     Disk disk(seed, {});
     auto file = disk.directory("f")->create("a", 4096);
@@ -120,7 +120,7 @@ TEST_CASE("a failed write changes an unknown part of its range, and nothing else
   CHECK(part);
 }
 
-TEST_CASE("after a failed sync, a later successful one does not make the data durable") {
+TEST_CASE("after a failed fsync, a later successful one does not make the data durable") {
   bool lost = false;
   for (std::uint64_t seed = 1; seed <= kFileSeeds; ++seed) {
     Disk disk(seed, {});
