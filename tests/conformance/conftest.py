@@ -29,7 +29,7 @@ def shared_broker(request):
 
 def reference_broker(request, instance):
     if request.node.get_closest_marker("target_only"):
-        pytest.skip("RabbitMQ 3.10 has another result")
+        pytest.skip("RabbitMQ 3.10 behaves differently")
     if instance is None:
         return Running(request.config.getoption("reference"))
     ports = dict(pair.split("=") for pair in request.config.getoption("reference_instance"))

@@ -1,4 +1,7 @@
-"""Runs tools/test --all and the soak, which takes two hours, and writes their results into docs/reference/reliability.md."""
+"""Runs tools/test --all and the soak test, which takes two hours, and writes build/reliability.md.
+
+The report shows the result of each promise in docs/reference/reliability.md, which names the tests.
+"""
 
 import argparse
 import dataclasses
@@ -13,25 +16,26 @@ from tests.runner.steps import PYTEST
 from tests.support.paths import ROOT
 
 PAGE = ROOT / "docs/reference/reliability.md"
-ROW = re.compile(r"^(\|[^|\n]*\|[^|\n]*\| (`[^|\n]*) \|)[^|\n]*\|$", re.MULTILINE)  # promise, conditions, tests, result
+REPORT = ROOT / "build/reliability.md"
+ROW = re.compile(r"^\| ([^|\n]*) \|[^|\n]*\| (`[^|\n]*) \|$", re.MULTILINE)  # promise, conditions, tests
+LINK = re.compile(r"\[([^]]*)\]\([^)]*\)")
 TEST = re.compile(r"`([\w-]+)(?:: ([^`]+))?`")  # a step, and the beginning of some of its files or tests
-SECTION = r"(<!-- Generated: {0} -->\n).*?(<!-- End of {0} -->)"
 LEVEL = re.compile(r"^(PASS|FAIL) \S*::test_use_levels_off\[(\w+)-(\w+)\] -- (.*?)(?: -- .*)?$", re.MULTILINE)
 SUMMARY = re.compile(r"^(?:PASS|FAIL) \S*::test_no_message_is_lost_in_total -- (With .*?)(?: -- .*)?$", re.MULTILINE)
 
 
 def result_in(log, prefix):
-    """A log without counts is that of a step that broke off.
+    """Counts the tests in a log whose names begin with `prefix`.
 
-    So is one with an exit code that no failed test explains.
+    An aborted step counts as a failure: its log lacks the totals, or no failed test explains its exit code.
     """
     counts, codes = COUNTS.findall(log), EXIT_CODE.findall(log)
     total = Result(*map(int, counts[-1])) if counts else Result()
-    has_broken_off = not counts or (codes and codes[-1] != "0" and not total.failed)
+    was_aborted = not counts or (codes and codes[-1] != "0" and not total.failed)
     if prefix:
         outcomes = re.findall(rf"^(PASS|FAIL|SKIP) (?:\S*(?:/|::))?{re.escape(prefix)}", log, re.MULTILINE)
         total = Result(*map(outcomes.count, ("PASS", "FAIL", "SKIP")))
-    if has_broken_off or total == Result():
+    if was_aborted or total == Result():
         total.failed += 1
     return total
 
@@ -67,20 +71,23 @@ def soak_text(log):
 
 def dates_text(paths):
     days = sorted({datetime.date.fromtimestamp(path.stat().st_mtime).isoformat() for path in paths})
-    return f"The results are from logs of {' and '.join(days)}." if days else "No results have been written yet."
+    return f"The results are from logs of {' and '.join(days)}." if days else "There are no logs."
 
 
-def filled(page, paths):
-    """Returns the page with the results of these logs, which are given by the names of their steps."""
-    named = {step for row in ROW.findall(page) for step, _ in TEST.findall(row[1])}
+def promises_in(page):
+    """Returns the text of each promise, with the steps and prefixes of its tests."""
+    return [(LINK.sub(r"\1", promise), TEST.findall(tests)) for promise, tests in ROW.findall(page)]
+
+
+def report_of(promises, paths):
+    """Returns the report, and a line for each promise that has not passed. `paths` maps steps to their log files."""
+    named = {step for _, tests in promises for step, _ in tests}
     paths = {step: path for step, path in paths.items() if step in named}
     logs = {step: path.read_text(errors="replace") for step, path in paths.items()}
-    page = ROW.sub(lambda row: f"{row[1]} {verdict(TEST.findall(row[2]), logs)} |", page)
-    for name, text in (("dates", dates_text(paths.values())), ("soak", soak_text(logs.get("soak", "")))):
-        page = re.sub(
-            SECTION.format(name), lambda found, text=text: f"{found[1]}{text}\n{found[2]}", page, flags=re.DOTALL
-        )
-    return page
+    results = [(promise, verdict(tests, logs)) for promise, tests in promises]
+    table = ["| promise | result |", "| --- | --- |", *(f"| {promise} | {result} |" for promise, result in results)]
+    parts = ["# Reliability report", dates_text(paths.values()), "\n".join(table), "## Soak test", soak_text(logs.get("soak", ""))]
+    return "\n\n".join(parts) + "\n", [f"FAIL {promise} -- {result}" for promise, result in results if "**" in result]
 
 
 def run_all():
@@ -111,11 +118,13 @@ def main():
     paths = {path.stem: path for path in (options.logs or run_all()).glob("*.log")} | (
         {"soak": options.soak} if options.soak else {}
     )
-    PAGE.write_text(page := filled(PAGE.read_text(), paths))
-    rows = [row[0].split(" | ") for row in ROW.finditer(page)]
-    flawed = [f"FAIL {cells[0][2:]} -- {cells[-1][:-2]}" for cells in rows if "**" in cells[-1]]
-    print(*flawed, f"{len(rows) - len(flawed)} of {len(rows)} promises have passed all their tests", sep="\n")
-    return 1 if flawed else 0
+    promises = promises_in(PAGE.read_text())
+    report, failures = report_of(promises, paths)
+    REPORT.parent.mkdir(exist_ok=True)
+    REPORT.write_text(report)
+    passed = len(promises) - len(failures)
+    print(*failures, f"{passed} of {len(promises)} promises have passed all their tests; see {REPORT}", sep="\n")
+    return 1 if failures else 0
 
 
 if __name__ == "__main__":

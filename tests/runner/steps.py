@@ -58,7 +58,7 @@ def scenarios(directory, *needs, jobs=SCENARIO_JOBS, options=""):
 
 
 def calm(step):
-    """For tests in which no node may fall silent. A low priority does not keep compilers from the memory and the disk, nor
+    """For tests in which no node may become unresponsive. A low priority does not keep compilers from the memory and the disk, nor
     several simulators and sanitizers from the cores."""
     return dataclasses.replace(step, avoids=("build", "compute", "systems"))
 

@@ -1,7 +1,7 @@
-"""Tests that docs/reference/reliability.md cannot show a success that the logs do not have, and that its tests exist."""
+"""Tests that the reliability report shows only successes that are in the logs, and that the tests cited in the docs exist."""
 
 from tests.runner import steps
-from tests.runner.reliability import PAGE, ROOT, ROW, TEST, soak_text, verdict
+from tests.runner.reliability import PAGE, ROOT, promises_in, report_of, soak_text, verdict
 
 LOG = """
 PASS tests/x/test_a.py::test_one
@@ -27,7 +27,7 @@ def test_a_name_without_a_test_fails():
     assert verdict([("step", "test_d.py")], {"step": LOG}) == "0 passed, **1 failed**"
 
 
-def test_a_step_that_broke_off_fails():
+def test_an_aborted_step_fails():
     for log in (
         "PASS test_a.py::test_one\n",
         "PASS test_a.py::test_one\n1 passed, 0 failed, 0 skipped\nexit code 124\n",
@@ -45,9 +45,17 @@ def test_growth_in_the_soak_is_shown():
     assert lines[-1] == "| a | wal | 1, 2, 3 | **no** |"
 
 
+def test_the_report_names_the_promises_that_failed(tmp_path):
+    page = "| A [queue](queue.md) works | | `step: test_a.py` |\n| Nothing is lost | durable | `step: test_b.py` |\n"
+    (tmp_path / "step.log").write_text(LOG)
+    report, failures = report_of(promises_in(page), {"step": tmp_path / "step.log"})
+    assert "| A queue works | 2 passed |" in report
+    assert failures == ["FAIL Nothing is lost -- 0 passed, **1 failed**"]
+
+
 def test_every_named_step_and_scenario_exists():
     known = {step.name for step in steps.basic(has_units=True) + steps.continuous() + steps.remaining()} | {"soak"}
-    tests = [test for row in ROW.findall(PAGE.read_text()) for test in TEST.findall(row[1])]
+    tests = [test for _, cited in promises_in(PAGE.read_text()) for test in cited]
     assert tests
     for step, prefix in tests:
         assert step in known

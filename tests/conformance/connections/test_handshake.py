@@ -306,8 +306,8 @@ def test_heartbeat_0_turns_heartbeats_off(broker):
 
 
 @checklist("amqp", 27)
-def test_silent_client_gets_heartbeats_and_is_disconnected(broker):
-    """With heartbeat 1, the broker sends one every half second and disconnects a silent client after two to three
+def test_unresponsive_client_gets_heartbeats_and_is_disconnected(broker):
+    """With heartbeat 1, the broker sends one every half second and disconnects an unresponsive client after two to three
     seconds."""
     connection = broker.connect(heartbeat=1)
     with pytest.raises(Closed):

@@ -147,11 +147,11 @@ def test_consumer_that_does_not_read_blocks_no_other_client(broker):
         assert len(slow.expect("basic.deliver").body) == PIECE
 
 
-def test_silent_consumer_is_disconnected(broker):
+def test_unresponsive_consumer_is_disconnected(broker):
     """A consumer that neither reads nor sends heartbeats is disconnected, and its messages are requeued."""
-    silent, channel = broker.connect(heartbeat=1).channel(), broker.channel()
+    unresponsive, channel = broker.connect(heartbeat=1).channel(), broker.channel()
     queue = channel.queue()
-    silent.consume(queue)
+    unresponsive.consume(queue)
     for _ in range(100):
         channel.publish(queue, b"x" * PIECE)
     channel.consume(queue)

@@ -26,7 +26,7 @@ class WarrenCluster:
         self.nodes[0].ctl("set_policy", "mirrored", MIRRORED, MIRRORING)
 
     def choose_affected(self):
-        """Puts the controller's leader first, because its silence disturbs the most, unless only one node is a disc node."""
+        """Puts the controller's leader first, because its outage disrupts the most, unless only one node is a disc node."""
         if self.shape.ram_nodes:
             return
         leader = wait_for(lambda: self.nodes[0].status()["leader"], what="the controller has a leader")

@@ -1,6 +1,6 @@
 """The clients of one queue. Each has a thread and a connection, and records what it sees.
 
-Publishers keep their rate while the broker is silent, and never send a message twice. So every repeated message comes
+Publishers keep their rate while the broker is unresponsive, and never send a message twice. So every repeated message comes
 from the broker.
 """
 
@@ -19,7 +19,7 @@ from tests.support.amqp.expectations import Failure, Timeout
 RATE = 4  # requests of a client per second
 DELAY_MS = 100  # in a delayed exchange
 IN_FLIGHT_S = 1  # without confirms, a node that stops may drop what it has been sent since this long before
-OVERTAKEN_BY = 5 * RATE  # a request is given up when this many later ones have succeeded
+OVERTAKEN_BY = 5 * RATE  # a request is abandoned when this many later ones have succeeded
 REPLY_TO = "amq.rabbitmq.reply-to"
 
 

@@ -128,7 +128,7 @@ def rolling_restart(trial):
     for node in trial.nodes[1:]:
         trial.await_cluster()
         trial.await_service()
-        trial.await_copies(node)
+        trial.await_replicas(node)
         restart_node(trial, node)
 
 

@@ -97,7 +97,7 @@ def row(kind, warren, rabbitmq):
 
 
 def is_deliberate(column, warren):
-    """Whether all of Warren's count is its refusal of a queue whose only copy is on a crashed node; page.py says why."""
+    """Whether all of Warren's count is its refusal of a queue whose only replica is on a crashed node; page.py says why."""
 
     def was_refused(outcome):
         return outcome.was_away and outcome.errors and all(OWNER_DOWN in error for error in outcome.errors)

@@ -10,7 +10,7 @@ from tests.differential.everyday.table import PLACEMENTS, Outcome
 from tests.support.amqp.expectations import unique
 from tests.support.waiting import wait_for
 
-RECOVERY_S = 90  # more than net_ticktime, after which both brokers have given up a silent node
+RECOVERY_S = 90  # more than net_ticktime, after which both brokers consider an unresponsive node failed
 
 
 class Flow:
@@ -95,7 +95,7 @@ class Trial:
             if not self.event.declares_queues:
                 for flow in self.flows:
                     flow.begin()
-                self.await_copies(self.affected)
+                self.await_replicas(self.affected)
                 assert self.await_service(), "not all clients work before the event"
             self.event.happen(self)
             event_end = time.monotonic()
@@ -133,7 +133,7 @@ class Trial:
     def await_cluster(self):
         wait_for(self.broker.is_complete, RECOVERY_S, "each node lists all nodes as running")
 
-    def await_copies(self, node):
+    def await_replicas(self, node):
         wait_for(lambda: self.broker.may_stop(node), RECOVERY_S, f"no replicated queue depends on {node.name}")
 
     def await_service(self):
