@@ -1,7 +1,7 @@
 """Measures how long three nodes of one machine take to form a cluster, and to commit one declare or many concurrent
 ones.
 
-Also measures a sync of the same disk, because a durable definition waits for one.
+Also measures an fsync on the same disk, because a durable definition waits for one.
 """
 
 import argparse
@@ -76,7 +76,7 @@ async def declare_concurrently(members, clients, seconds):
     return [took for times_ms in await asyncio.gather(*map(work, range(clients))) for took in times_ms]
 
 
-def syncs(directory, count):
+def fsyncs(directory, count):
     times_ms = []
     with tempfile.NamedTemporaryFile(dir=directory) as file:
         os.pwrite(file.fileno(), b"0" * 8192, 0)
@@ -120,7 +120,7 @@ def main():
             if len(took) < options.reps:
                 continue
             print(f"time to form a cluster of three new nodes: {', '.join(f'{one:.2f}' for one in took)} s")
-            print(f"write and fsync of 4 KiB: {spread(syncs(cluster.directory, options.declares))}")
+            print(f"write and fsync of 4 KiB: {spread(fsyncs(cluster.directory, options.declares))}")
             for node in members:
                 print(
                     f"durable queue declaration through {node.short}: {spread(asyncio.run(declare_in_sequence(node, options.declares)))}"

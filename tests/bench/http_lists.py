@@ -40,7 +40,7 @@ def declare(connection, count):
 
 
 def read_all(port, path):
-    """Returns the bytes of the response. Does not parse it, so that this program needs little of the processor."""
+    """Returns the bytes of the response. Does not parse it, so that the benchmark itself uses little CPU time."""
     headers = "".join(f"{name}: {value}\r\n" for name, value in LOGIN.items())
     size = 0
     with socket.create_connection(("127.0.0.1", port)) as client:

@@ -36,7 +36,7 @@ double rate_of(Seconds duration, Step step) {
   return total / elapsed.count();
 }
 
-// Appends 1,000 messages of 1 KiB per sync.
+// Appends 1,000 messages of 1 KiB per fsync.
 double append_only_log(Seconds duration) {
   constexpr std::size_t kMessages = 1000;
   const std::vector<char> batch(kMessages << 10, 'x');

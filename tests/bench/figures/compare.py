@@ -1,4 +1,4 @@
-"""Measures brokers in turns. Prints medians, half the range of the repetitions, and how much better this build is."""
+"""Measures brokers in alternating runs. Prints medians, half the range of the repetitions, and how much better this build is."""
 
 import argparse
 import collections
@@ -44,7 +44,7 @@ def print_row(*cells):
 
 
 def advantage(own, other, unit):
-    """The median of the ratios of neighbouring measurements, because the speed of a shared machine drifts."""
+    """The median of the ratios of consecutive measurements, because the speed of a shared machine drifts."""
     return statistics.median(
         theirs / ours if unit in SMALL_IS_GOOD else ours / theirs for ours, theirs in zip(own, other)
     )
@@ -54,7 +54,7 @@ def report(scenario, names, figures):
     own, *others = (figures[name] for name in names)
     ratios = (advantage(own, other, scenario.unit) for other in others)
     cells = [*(with_spread(figures[name]) for name in names), *map(show, ratios)]
-    print_row(f"{scenario.meaning} (`{scenario.name}`)", scenario.unit, *cells)
+    print_row(scenario.meaning, scenario.unit, *cells)
     if scenario.limit:
         share = f"Warren reaches {100 * advantage(own, figures['limit'], scenario.unit):.0f} %"
         print_row(f"*{LIMITS[scenario.limit]}; {share}*", "/s", with_spread(figures["limit"]), *[""] * (len(cells) - 1))
@@ -94,7 +94,7 @@ def arguments():
     )
     parser.add_argument("--reps", type=int, default=5, help="repetitions (5)")
     parser.add_argument("--seconds", type=float, default=2, help="of each measurement (2)")
-    parser.add_argument("--no-build", action="store_true", help="use the programs as they are")
+    parser.add_argument("--no-build", action="store_true", help="use the binaries as they are")
     return parser.parse_args()
 
 

@@ -17,8 +17,8 @@ from tests.support.waiting import wait_for
 
 STAGES = BUILD / "tests/bench/bench-stages"
 MESSAGES_PER_ROUND = 700_000  # of bench-stages
-INSTRUCTIONS_MAX = 2510  # 2% above the count in docs/figures.md
-# The operation, the arguments of warren-perf, and the limits for system calls, syncs and wake-ups per operation.
+INSTRUCTIONS_MAX = 2510  # per message; 2% above the count of version 0.6.0
+# The operation, the arguments of warren-perf, and the limits for system calls, fsyncs and wake-ups per operation.
 OPERATIONS = [
     ("open and close a channel", "--churn channel", 8.5, 0.01, 2.1),
     ("open and close a connection", "--churn connection", 40, 0.05, 7.5),

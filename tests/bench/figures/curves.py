@@ -1,4 +1,4 @@
-"""Varies one parameter of a load at a time, to find where a rate drops. Prints a table, and draws docs/curves.svg.
+"""Varies one parameter of a load at a time, to find where throughput drops. Prints a table, and draws build/curves.svg.
 
 The base load has one publisher of persistent messages of 1 KiB with 100 confirms in flight, and one consumer with a
 prefetch of 100 that acks each message. One node has a classic queue, and three nodes have a quorum queue.
@@ -26,7 +26,7 @@ CONFIRMS_IN_FLIGHT = 100
 BASE_LOAD = f"--persistent --durable --body 1024 --confirms {CONFIRMS_IN_FLIGHT} --acks 1 --prefetch 100 --backlog 2000"
 WARRENS = {"Warren, 1 shard": 1, "Warren, 4 shards": 4}
 PEER_VERSIONS = ("3.13.7", "4.2.5")
-# A rate is measured over at least this many messages.
+# Throughput is measured over at least this many messages.
 MESSAGES_MIN = 12
 
 
@@ -44,7 +44,7 @@ class Sweep:
     values: tuple
     arguments: typing.Callable  # of warren-perf for a value; they replace those of the base load
     label: typing.Callable = "{:,}".format
-    delays_syncs: bool = False  # the values are milliseconds that are added to each sync
+    delays_fsyncs: bool = False  # the values are milliseconds that are added to each fsync
 
 
 def size_label(size):
@@ -72,13 +72,13 @@ SWEEPS = [
     Sweep("prefetch", "prefetch", (1, 10, 100, 1000), "--prefetch {}".format),
     Sweep("consumers", "consumers", (1, 10, 100, 1000), "--consumers {}".format),
     Sweep("fanout", "queues per publish", (1, 10, 100), fanout_arguments),
-    Sweep("sync", "added fsync latency", (0, 1, 3, 10), lambda _: "", "{} ms".format, delays_syncs=True),
+    Sweep("fsync", "added fsync latency", (0, 1, 3, 10), lambda _: "", "{} ms".format, delays_fsyncs=True),
 ]
 
 
 @contextlib.contextmanager
 def unhealthy_disks():
-    """Brokers that start meanwhile can be given slow syncs. That costs them time, so the other sweeps go without it."""
+    """Brokers that start meanwhile can be given slow fsyncs. That costs them time, so the other sweeps go without it."""
     with tempfile.TemporaryDirectory() as directory:
         disks = UnhealthyDisks(directory)
         os.environ |= disks.environment
@@ -99,7 +99,7 @@ def measure_point(node, layout, sweep, value, disks, options):
 
 
 def measure(brokers, layout, sweeps, disks, options):
-    """Yields each sweep and value with the median rate of each broker. The brokers take turns at each value."""
+    """Yields each sweep and value with the median throughput of each broker. The brokers alternate at each value."""
     with contextlib.ExitStack() as running:
         nodes = {name: running.enter_context(layout.start(start)) for name, start in brokers.items()}
         for sweep in sweeps:
@@ -119,12 +119,12 @@ def disk_limit(added_ms):
 def print_point(layout, sweep, value, rates):
     peers = [rate for name, rate in rates.items() if name not in WARRENS]
     ratios = [f"{rates[name] / max(peers):.2f}" for name in WARRENS] if peers else []
-    limit = f" (disk limit: {show(disk_limit(value))})" if sweep.delays_syncs and value else ""
+    limit = f" (disk limit: {show(disk_limit(value))})" if sweep.delays_fsyncs and value else ""
     print_row(layout.name, f"{sweep.parameter} {sweep.label(value)}{limit}", *map(show, rates.values()), *ratios)
 
 
 def draw(curves, path):
-    """`curves` maps a layout and a sweep to the rates of each broker."""
+    """`curves` maps a layout and a sweep to the throughputs of each broker."""
     import matplotlib.pyplot  # main() installs it
 
     matplotlib.rcParams |= {"svg.fonttype": "none", "svg.hashsalt": "", "font.size": 9}
@@ -134,7 +134,7 @@ def draw(curves, path):
             for broker, rates in curves[layout, sweep].items():
                 style = "o-" if broker in WARRENS else "s--"
                 plot.plot([sweep.label(value) for value in sweep.values], rates, style, label=broker, markersize=4)
-            if sweep.delays_syncs:
+            if sweep.delays_fsyncs:
                 delays = [value for value in sweep.values if value]
                 plot.plot([*map(sweep.label, delays)], [*map(disk_limit, delays)], "k:", label="disk limit")
                 plot.legend()
@@ -170,15 +170,15 @@ def main():
     print_row("---", "---", *["---:"] * len(columns))
     curves = collections.defaultdict(lambda: collections.defaultdict(list))
     for layout in LAYOUTS:
-        for delays_syncs in sorted({sweep.delays_syncs for sweep in sweeps}):
-            group = [sweep for sweep in sweeps if sweep.delays_syncs == delays_syncs]
-            with unhealthy_disks() if delays_syncs else contextlib.nullcontext() as disks:
+        for delays_fsyncs in sorted({sweep.delays_fsyncs for sweep in sweeps}):
+            group = [sweep for sweep in sweeps if sweep.delays_fsyncs == delays_fsyncs]
+            with unhealthy_disks() if delays_fsyncs else contextlib.nullcontext() as disks:
                 for sweep, value, rates in measure(brokers, layout, group, disks, options):
                     print_point(layout, sweep, value, rates)
                     for broker, rate in rates.items():
                         curves[layout, sweep][broker].append(rate)
     if draws:
-        draw(curves, ROOT / "docs/curves.svg")
+        draw(curves, ROOT / "build/curves.svg")
 
 
 if __name__ == "__main__":

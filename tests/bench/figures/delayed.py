@@ -21,8 +21,8 @@ from tests.support.amqp.connection import Connection
 from tests.support.waiting import wait_for
 
 BATCH_BYTES = 512 << 10  # the time that a batch takes to arrive counts as lateness
-STAMP = re.compile(rb"<due (\d{17}) (\d{10})>")
-STAMP_BYTES = 34
+DUE_MARKER = re.compile(rb"<due (\d{17}) (\d{10})>")
+DUE_MARKER_BYTES = 34
 
 
 def open_channel(node):
@@ -47,9 +47,9 @@ def fill(node, ranks, first_due_us, options):
     whole = (
         frame(1, b"\0\x3c\0\x28\0\0\x01x\0\0")
         + frame(2, header)
-        + frame(3, (b"S" * STAMP_BYTES).ljust(options.body, b"."))
+        + frame(3, (b"S" * DUE_MARKER_BYTES).ljust(options.body, b"."))
     )
-    template = whole.replace(b"%", b"%%").replace(b"DDDD", b"%b").replace(b"S" * STAMP_BYTES, b"<due %017d %010d>")
+    template = whole.replace(b"%", b"%%").replace(b"DDDD", b"%b").replace(b"S" * DUE_MARKER_BYTES, b"<due %017d %010d>")
     batch = 1 + BATCH_BYTES // len(whole)
     for begin in range(0, len(ranks), batch):
         sent = now_us()
@@ -75,8 +75,8 @@ def lateness_ms(node, count, timeout_s):
         more = stream.recv(1 << 20)
         assert more, "the node has closed the connection"
         data, arrived = rest + more, now_us()
-        found.update((rank, (arrived - int(due)) / 1000) for due, rank in STAMP.findall(data) if int(rank) < count)
-        rest = data[1 - STAMP_BYTES :]
+        found.update((rank, (arrived - int(due)) / 1000) for due, rank in DUE_MARKER.findall(data) if int(rank) < count)
+        rest = data[1 - DUE_MARKER_BYTES :]
     return sorted(found.values())
 
 
@@ -115,7 +115,7 @@ def measure(first, nodes, order, options):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--messages", type=int, default=10_000_000)
-    parser.add_argument("--body", type=int, default=1024, help=f"bytes, at least {STAMP_BYTES}")
+    parser.add_argument("--body", type=int, default=1024, help=f"bytes, at least {DUE_MARKER_BYTES}")
     parser.add_argument("--rate", type=int, default=10_000, help="messages that become due per second")
     parser.add_argument("--seconds", type=int, default=30, help="for which lateness is measured")
     parser.add_argument("--lead", type=int, help="seconds until the first message is due")

@@ -38,7 +38,7 @@ class Failover:
 
 
 def queue_in_use(owner, publishing, consuming, is_quorum):
-    """Declares a queue with three copies. Returns its name, and its running publisher and consumer."""
+    """Declares a queue with three replicas. Returns its name, and its running publisher and consumer."""
     queue, history = f"failover{next(QUEUE_NUMBERS)}", History()
     client = Client(owner)
     client.channel(1).call(
@@ -48,7 +48,7 @@ def queue_in_use(owner, publishing, consuming, is_quorum):
     wait_for(
         lambda: owner.in_sync_members(queue) == 3 if is_quorum else owner.in_sync_mirrors(queue) == 2,
         60,
-        "the copies are in sync",
+        "the replicas are in sync",
     )
     publisher, consumer = (
         Publisher(history, [publishing], queue, 0, window=1000, rate=1000.0),

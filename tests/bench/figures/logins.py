@@ -1,5 +1,5 @@
-"""Measures external logins: what their clients publish beside a local user, logins per second beside RabbitMQ, and how
-long a connected client waits while logins wait for a silent backend. All backends run on this machine.
+"""Measures external authentication: throughput relative to a local user, logins per second compared with RabbitMQ, and
+the latency of a connected client while logins wait for an unresponsive backend. All backends run on this machine.
 """
 
 import argparse

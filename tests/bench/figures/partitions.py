@@ -1,5 +1,4 @@
-"""Measures a queue of 12 partitions on three nodes, with messages of 1 KiB and 10,000 keys. Prints the rows of
-docs/figures.md.
+"""Measures a queue of 12 partitions on three nodes, with messages of 1 KiB and 10,000 keys. Prints a Markdown table.
 
 The part `limited` needs root and the CPU controller of cgroups.
 """

@@ -1,6 +1,6 @@
 """Measures the registry on three nodes, whose clients have a token and take turns at the nodes.
 
-Prints the rows of docs/figures.md.
+Prints a Markdown table.
 """
 
 import argparse
@@ -31,7 +31,7 @@ STORM_RATE = 10_000
 class Registry(Warren):
     def registry_settings(self):
         self.registry_port = free_port(OFFSET)
-        # Clients are silent while thousands of others connect.
+        # Clients are idle while thousands of others connect.
         settings = {"tcp.port": self.registry_port, "connections_max": INSTANCES, "idle_timeout": 600_000}
         return "".join(f"registry.{key} = {value}\n" for key, value in settings.items())
 
@@ -154,7 +154,7 @@ def bystanders(nodes, counts_cpu=False):
     """Gives a function that returns the longest wait of an AMQP client at any node since its last call, in
     milliseconds.
 
-    With `counts_cpu` the time is the CPU time of the client's shard, which other programs do not lengthen.
+    With `counts_cpu` the time is the CPU time of the client's shard, which other processes do not lengthen.
     """
     program = sys.executable, "-m", "tests.bench.worst_case.bystander"
     with contextlib.ExitStack() as stack:

@@ -1,4 +1,4 @@
-"""The rows of the comparison. A measurement takes a node and a duration in seconds, and returns one figure."""
+"""The rows of the comparison. A measurement takes a node and a duration in seconds, and returns one value."""
 
 import base64
 import concurrent.futures
@@ -34,7 +34,7 @@ def complete(start_node):
 
 @dataclasses.dataclass
 class Scenario:
-    name: str
+    name: str  # selects it with --only
     meaning: str
     unit: str
     measure: typing.Callable
@@ -44,7 +44,7 @@ class Scenario:
 
 
 def load(key, arguments):
-    """`key`: the path of the figure in the result of warren-perf."""
+    """`key`: the path of the value in the result of warren-perf."""
 
     def measure(node, seconds):
         result = node.load(f"--duration {seconds} --warmup {seconds / 4} {arguments}")
@@ -87,7 +87,7 @@ def drain(node, _):
 
 
 def stream_backlog(readers):
-    """Each reader reads all messages. The figure is their sum."""
+    """Each reader reads all messages. The result is their total throughput."""
 
     def measure(node, seconds):
         count = int(seconds * 100_000)
@@ -179,107 +179,107 @@ CONNECTIONS = "--idle-connections 1000 --duration 0.1"
 EXCLUSIVE_CHURN = "--churn connection --exclusive --workers 1"
 MANY_QUEUES = f"{SAFE} --confirms 1 --queues 1000 --publishers 1000 --consumers 1000 --no-check"
 SCENARIOS = [
-    Scenario("l", "startup time, until the first connection is accepted", "ms", start_ms, is_fresh=True),
-    Scenario("idle", "resident memory of an idle node", "MB", idle_mb, is_fresh=True),
-    Scenario("j_mem", "memory per queue, with 10,000 queues", "KiB", memory_each(QUEUES), is_fresh=True),
-    Scenario("i_mem", "memory per connection, with 1,000 connections", "KiB", memory_each(CONNECTIONS), is_fresh=True),
+    Scenario("startup", "startup time, until the first connection is accepted", "ms", start_ms, is_fresh=True),
+    Scenario("idle-memory", "resident memory of an idle node", "MB", idle_mb, is_fresh=True),
+    Scenario("queue-memory", "memory per queue, with 10,000 queues", "KiB", memory_each(QUEUES), is_fresh=True),
+    Scenario("connection-memory", "memory per connection, with 1,000 connections", "KiB", memory_each(CONNECTIONS), is_fresh=True),
     Scenario(
-        "i_mem10k",
+        "connection-memory-10000",
         "memory per connection, with 10,000 connections",
         "KiB",
         memory_each("--idle-connections 10000 --duration 0.1"),
         is_fresh=True,
     ),
-    delivered("a16", "throughput, transient 16 B messages, automatic acks", "--body 16"),
-    delivered("b16c", "throughput, transient 16 B messages, one ack per 100", f"{ACKED} --backlog 50000"),
-    Scenario("b16_cpu", "CPU time per transient 16 B message, one ack per 100", "ns", cpu_per_message),
-    delivered("b1kack1c", "throughput, transient 1 KiB messages, individual acks", EACH_ACKED),
-    Scenario("c1", "throughput, persistent 1 KiB messages, 1 confirm in flight", "confirmed/s", confirms(1)),
-    Scenario("c100", "throughput, persistent 1 KiB messages, 100 confirms in flight", "confirmed/s", confirms(100)),
+    delivered("small-auto-ack", "throughput, transient 16 B messages, automatic acks", "--body 16"),
+    delivered("small-batch-ack", "throughput, transient 16 B messages, one ack per 100", f"{ACKED} --backlog 50000"),
+    Scenario("small-cpu-time", "CPU time per transient 16 B message, one ack per 100", "ns", cpu_per_message),
+    delivered("transient", "throughput, transient 1 KiB messages, individual acks", EACH_ACKED),
+    Scenario("persistent-1", "throughput, persistent 1 KiB messages, 1 confirm in flight", "confirmed/s", confirms(1)),
+    Scenario("persistent-100", "throughput, persistent 1 KiB messages, 100 confirms in flight", "confirmed/s", confirms(100)),
     Scenario(
-        "c1000",
+        "persistent-1000",
         "throughput, persistent 1 KiB messages, 1,000 confirms in flight",
         "confirmed/s",
         confirms(1000),
         limit="log",
     ),
     Scenario(
-        "c1_busy",
+        "persistent-1-busy",
         "throughput, persistent 1 KiB messages, 1 confirm in flight, all cores busy",
         "confirmed/s",
         on_a_busy_machine(confirms(1)),
     ),
     Scenario(
-        "c100_busy",
+        "persistent-100-busy",
         "throughput, persistent 1 KiB messages, 100 confirms in flight, all cores busy",
         "confirmed/s",
         on_a_busy_machine(confirms(100)),
     ),
     delivered(
-        "d100k", "throughput, transient 100 KiB messages", "--body 102400 --backlog 200 --no-check", limit="relay"
+        "large-messages", "throughput, transient 100 KiB messages", "--body 102400 --backlog 200 --no-check", limit="relay"
     ),
     delivered(
-        "e10", "throughput, fanout to 10 queues", "--exchange fanout --queues 10 --consumers 10 --backlog 100000"
+        "fanout", "throughput, fanout to 10 queues", "--exchange fanout --queues 10 --consumers 10 --backlog 100000"
     ),
     delivered(
-        "m100", "throughput, 100 consumers on one queue", "--consumers 100 --acks 50 --prefetch 100 --backlog 50000"
+        "consumers-100", "throughput, 100 consumers on one queue", "--consumers 100 --acks 50 --prefetch 100 --backlog 50000"
     ),
-    delivered("m1000", "throughput, 1,000 consumers on one queue, automatic acks", "--consumers 1000 --backlog 50000"),
+    delivered("consumers-1000", "throughput, 1,000 consumers on one queue, automatic acks", "--consumers 1000 --backlog 50000"),
     delivered(
-        "m1000ack",
+        "consumers-1000-acks",
         "throughput, 1,000 consumers on one queue, 1 KiB messages, prefetch 10, individual acks",
         "--consumers 1000 --body 1024 --acks 1 --prefetch 10 --backlog 20000",
     ),
     Scenario(
-        "q1000",
+        "queues-1000",
         "throughput, 1,000 durable queues, each with 1 confirm in flight",
         "confirmed/s",
         load("confirmed_per_s", MANY_QUEUES),
     ),
     delivered(
-        "f1000",
+        "topic",
         "throughput, topic exchange with 1,000 bindings",
         "--exchange topic --bindings 1000 --queues 4 --consumers 4 --backlog 50000",
     ),
-    Scenario("h_p50", "median latency at 5,000 messages/s", "µs", load("latency_us/p50", "--rate 5000")),
-    Scenario("h_p99", "p99 latency at 5,000 messages/s", "µs", load("latency_us/p99", "--rate 5000")),
+    Scenario("latency-p50", "median latency at 5,000 messages/s", "µs", load("latency_us/p50", "--rate 5000")),
+    Scenario("latency-p99", "p99 latency at 5,000 messages/s", "µs", load("latency_us/p99", "--rate 5000")),
     Scenario(
-        "h_greedy",
+        "latency-under-load",
         "p99 latency at 5,000 messages/s while another client publishes at full speed",
         "µs",
         latency_beside_greedy_client,
     ),
-    Scenario("i_conn", "opening connections sequentially", "/s", load("connects_per_s", CONNECTIONS), limit="accept"),
-    Scenario("k_conn", "connection churn: open and close", "cycles/s", load("cycles_per_s", "--churn connection")),
+    Scenario("connect", "opening connections sequentially", "/s", load("connects_per_s", CONNECTIONS), limit="accept"),
+    Scenario("connection-churn", "connection churn: open and close", "cycles/s", load("cycles_per_s", "--churn connection")),
     Scenario(
-        "k_chan", "channel churn: open and close", "cycles/s", load("cycles_per_s", "--churn channel"), limit="echo"
+        "channel-churn", "channel churn: open and close", "cycles/s", load("cycles_per_s", "--churn channel"), limit="echo"
     ),
     Scenario(
-        "k_excl",
+        "queue-churn",
         "queue churn: declare and delete an exclusive queue",
         "cycles/s",
         load("cycles_per_s", "--churn queue --exclusive"),
     ),
-    Scenario("j10k", "declaring 10,000 exclusive queues", "/s", load("declares_per_s", f"{QUEUES} --exclusive")),
-    Scenario("g_drain", "consuming a backlog of 1,000,000 messages", "delivered/s", drain),
+    Scenario("declare", "declaring 10,000 exclusive queues", "/s", load("declares_per_s", f"{QUEUES} --exclusive")),
+    Scenario("backlog-consume", "consuming a backlog of 1,000,000 messages", "delivered/s", drain),
     Scenario(
-        "g_fill", "publishing a 1 GiB backlog of persistent 16 KiB messages", "confirmed/s", backlog_rate, is_fresh=True
+        "backlog-publish", "publishing a 1 GiB backlog of persistent 16 KiB messages", "confirmed/s", backlog_rate, is_fresh=True
     ),
-    Scenario("g_written", "data written to disk for a 1 GiB backlog", "GiB", backlog_written, is_fresh=True),
-    Scenario("n_sync", "time to sync a 1 GiB backlog to two new mirrors", "s", first_sync, three_nodes, is_fresh=True),
+    Scenario("backlog-written", "data written to disk for a 1 GiB backlog", "GiB", backlog_written, is_fresh=True),
+    Scenario("mirror-sync", "time to sync a 1 GiB backlog to two new mirrors", "s", first_sync, three_nodes, is_fresh=True),
     Scenario(
-        "n_excl",
+        "cluster-churn",
         "connection churn with an exclusive queue per connection, 3 nodes",
         "cycles/s",
         load("cycles_per_s", EXCLUSIVE_CHURN),
         three_nodes,
     ),
-    Scenario("n_ha1", "mirrored queue throughput, 3 nodes, 1 confirm in flight", "confirmed/s", confirms(1), mirrored),
+    Scenario("mirrored-1", "mirrored queue throughput, 3 nodes, 1 confirm in flight", "confirmed/s", confirms(1), mirrored),
     Scenario(
-        "n_ha100", "mirrored queue throughput, 3 nodes, 100 confirms in flight", "confirmed/s", confirms(100), mirrored
+        "mirrored-100", "mirrored queue throughput, 3 nodes, 100 confirms in flight", "confirmed/s", confirms(100), mirrored
     ),
     Scenario(
-        "n_ha1000",
+        "mirrored-1000",
         "mirrored queue throughput, 3 nodes, 1,000 confirms in flight",
         "confirmed/s",
         confirms(1000),
@@ -287,14 +287,14 @@ SCENARIOS = [
         limit="logs",
     ),
     Scenario(
-        "n_ha_p50",
+        "mirrored-latency",
         "mirrored queue median delivery latency, 1,000 confirms in flight",
         "µs",
         load("latency_us/p50", f"{SAFE} --confirms 1000"),
         mirrored,
     ),
     Scenario(
-        "n_kill",
+        "mirrored-failover",
         "mirrored queue failover time, from kill -9 of the owner to the next confirm",
         "ms",
         lambda node, _: fail_over_at(node, False).gap_ms,
@@ -302,59 +302,59 @@ SCENARIOS = [
     ),
     # The policy of these nodes does not apply to quorum queues and streams.
     Scenario(
-        "qq1", "quorum queue throughput, 3 nodes, 1 confirm in flight", "confirmed/s", confirms(1, QUORUM), mirrored
+        "quorum-1", "quorum queue throughput, 3 nodes, 1 confirm in flight", "confirmed/s", confirms(1, QUORUM), mirrored
     ),
     Scenario(
-        "qq100",
+        "quorum-100",
         "quorum queue throughput, 3 nodes, 100 confirms in flight",
         "confirmed/s",
         confirms(100, QUORUM),
         mirrored,
     ),
     Scenario(
-        "qq1000",
+        "quorum-1000",
         "quorum queue throughput, 3 nodes, 1,000 confirms in flight",
         "confirmed/s",
         confirms(1000, QUORUM),
         mirrored,
     ),
     Scenario(
-        "qq_kill",
+        "quorum-failover",
         "quorum queue failover time, from kill -9 of the owner to the next confirm",
         "ms",
         quorum_failover,
         mirrored,
     ),
-    member_pause("qq_dead", "longest wait for a confirm when a quorum queue follower is killed", False, signal.SIGKILL),
+    member_pause("follower-killed", "longest wait for a confirm when a quorum queue follower is killed", False, signal.SIGKILL),
     member_pause(
-        "qq_dead_leader",
+        "raft-leader-killed",
         "longest wait for a confirm when a follower that is Warren's Raft leader is killed",
         True,
         signal.SIGKILL,
     ),
     member_pause(
-        "qq_frozen", "longest wait for a confirm when a quorum queue follower is frozen", False, signal.SIGSTOP
+        "follower-frozen", "longest wait for a confirm when a quorum queue follower is frozen", False, signal.SIGSTOP
     ),
     member_pause(
-        "qq_frozen_leader",
+        "raft-leader-frozen",
         "longest wait for a confirm when a follower that is Warren's Raft leader is frozen",
         True,
         signal.SIGSTOP,
     ),
     Scenario(
-        "s1000",
+        "stream-publish",
         "stream throughput, 3 nodes, one consumer, 1,000 confirms in flight",
         "confirmed/s",
         confirms(1000, STREAM),
         mirrored,
     ),
-    Scenario("s_read", "reading a stream backlog, one consumer", "delivered/s", stream_backlog(1), mirrored),
+    Scenario("stream-read", "reading a stream backlog, one consumer", "delivered/s", stream_backlog(1), mirrored),
     Scenario(
-        "s_read10", "reading a stream backlog, total of ten consumers", "delivered/s", stream_backlog(10), mirrored
+        "stream-read-10", "reading a stream backlog, total of ten consumers", "delivered/s", stream_backlog(10), mirrored
     ),
-    Scenario("t_start", "startup time with TLS, HTTP and metrics enabled", "ms", start_ms, complete, is_fresh=True),
+    Scenario("tls-startup", "startup time with TLS, HTTP and metrics enabled", "ms", start_ms, complete, is_fresh=True),
     Scenario(
-        "t_idle",
+        "tls-idle-memory",
         "resident memory of an idle node with TLS, HTTP and metrics enabled",
         "MB",
         idle_mb,
@@ -362,21 +362,21 @@ SCENARIOS = [
         is_fresh=True,
     ),
     delivered(
-        "t_plain",
+        "listeners-idle",
         "throughput, 1 KiB messages, individual acks, with TLS, HTTP and metrics listeners idle",
         EACH_ACKED,
         setup=complete,
     ),
     Scenario(
-        "t_polled",
+        "listeners-polled",
         "throughput, 1 KiB messages, individual acks, with the HTTP API and metrics polled every second",
         "delivered/s",
         polled(load("delivered_per_s", EACH_ACKED)),
         complete,
     ),
-    delivered("t_tls", "throughput, 1 KiB messages, individual acks, over TLS", f"{EACH_ACKED} --tls", setup=complete),
+    delivered("tls-transient", "throughput, 1 KiB messages, individual acks, over TLS", f"{EACH_ACKED} --tls", setup=complete),
     Scenario(
-        "t_conn",
+        "tls-connect",
         "TLS connection rate, with session resumption if possible",
         "/s per core",
         handshakes_per_core,

@@ -84,7 +84,7 @@ void compare(const std::string& above, std::uint64_t total_bytes, int rounds_max
   std::printf("%-22s %6s %9s %9s %9s %9s %9s %9s\n", "thousands/s", "bytes", "write", "read", "erase", "refill",
               "MiB full", "MiB again");
   for (const std::uint64_t message_bytes : {128, 1024}) {
-    // Whole numbers of syncs, chunks and segments.
+    // Whole numbers of fsyncs, chunks and segments.
     const std::uint64_t messages = total_bytes / message_bytes / 32'000 * 32'000;
     for (const MakeStorage& make : roads) {
       std::vector<Measurements> rounds;

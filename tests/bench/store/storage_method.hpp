@@ -14,7 +14,7 @@ class StorageMethod {
   virtual ~StorageMethod() = default;
 
   virtual const char* name() const = 0;
-  // Writes durably, in several syncs or commits.
+  // Writes durably, in several fsyncs or commits.
   virtual void write(std::uint64_t first, std::uint64_t count, std::string_view message) = 0;
   // Reads in order. Returns the bytes of the messages.
   virtual std::uint64_t read(std::uint64_t first, std::uint64_t count) = 0;
@@ -28,7 +28,7 @@ std::unique_ptr<StorageMethod> make_chunk_storage(const std::string& directory, 
                                                   std::uint64_t message_bytes);
 // One value of the store per message, a thousand in each commit.
 std::unique_ptr<StorageMethod> make_record_storage(const std::string& directory);
-// Segments of a plain log, synced every thousand messages. `recycled`: segments that are no longer needed are
+// Segments of a plain log, fsynced every thousand messages. `recycled`: segments that are no longer needed are
 // overwritten instead of creating new ones.
 std::unique_ptr<StorageMethod> make_log_storage(const std::string& directory, std::uint64_t message_bytes,
                                                 bool recycled);

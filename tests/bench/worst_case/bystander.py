@@ -1,6 +1,6 @@
 """The other client: sends a request every other millisecond. For each line on its standard input it prints the
 longest response time since the previous line, in milliseconds. Arguments: the port, and optionally the node's pid. With
-the pid the time is the processor time of the thread that serves this client, so other programs do not lengthen it."""
+the pid the time is the CPU time of the thread that serves this client, so other processes do not lengthen it."""
 
 import contextlib
 import os
@@ -15,7 +15,7 @@ PAUSE = 0.002
 
 
 def clock_of_serving_thread(pid, ask):
-    """Returns a function that reads the processor time, in seconds, of the thread that does most for ask()."""
+    """Returns a function that reads the CPU time, in seconds, of the thread that does most for ask()."""
 
     def clock_of(path):
         file = os.open(path, os.O_RDONLY)

@@ -111,9 +111,9 @@ def mirrored_queues(table, cluster, count):
     b, c = (joining(cluster, name, a).start() for name in "bc")
     add_vhost(a)
 
-    def await_copies(copies):
+    def await_replicas(replicas):
         def are_in_sync(name):
-            return len(a.get(f"/api/queues/{VHOST}/{name}").get("synchronised_slave_nodes", [])) == copies - 1
+            return len(a.get(f"/api/queues/{VHOST}/{name}").get("synchronised_slave_nodes", [])) == replicas - 1
 
         wait_long(
             lambda: all(are_in_sync(f"q{i}") for i in range(count - 1, 0, -count // 10)), "the mirrors are in sync"
@@ -121,16 +121,16 @@ def mirrored_queues(table, cluster, count):
 
     def mirror():
         a.node.ctl("set_policy", "-p", VHOST, "ha", "", '{"ha-mode":"all"}', within=900)
-        await_copies(3)
+        await_replicas(3)
 
     def lose(lost, how):
         how(lost)
         wait_long(lambda: a.node.running() == "abc".replace(lost.node.short, ""), "the node is down")
-        await_copies(2)
+        await_replicas(2)
 
     def restart(lost):
         lost.node.start(within=600)
-        await_copies(3)
+        await_replicas(3)
 
     def stop(lost):
         lost.bystander.kill()

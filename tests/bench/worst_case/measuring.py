@@ -133,7 +133,7 @@ class Table:
         )
 
     def measure(self, what, observed, action, is_routine=False):
-        """Calls action(), which returns an error or None. The figures are the highest of the observed nodes."""
+        """Calls action(), which returns an error or None. The results are the highest of the observed nodes."""
         for one in observed:
             one.longest_wait()
         before = [cpu_ns(one.node.process.pid) for one in observed]
