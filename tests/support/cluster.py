@@ -19,7 +19,7 @@ NO_DISC = "no disc node is running: definitions cannot be changed"
 NO_MAJORITY = "no majority of the cluster is reachable: definitions cannot be changed"
 # A setting with which missing members are added almost at once, instead of after ten seconds.
 PROMPT_REPAIR = "quorum_queue.continuous_membership_reconciliation.trigger_interval = 200"
-# A setting for tests of what happens after the wait for a silent node, which otherwise takes a minute.
+# A setting for tests of what happens after the wait for an unresponsive node, which otherwise takes a minute.
 SHORT_WAIT = "cluster_publish_timeout = 2000"
 # A crashed node soon counts as ended, and clients still wait for a minute.
 SHORT_TICK = "net_ticktime = 2\ncluster_publish_timeout = 60000"
@@ -29,8 +29,8 @@ class Node(NodeProcess):
     """One process with its own data directory."""
 
     host = "localhost"
-    prefix = ()  # the command that starts the program
-    version = None  # the directory of another build of the program
+    prefix = ()  # the command that starts the binary
+    version = None  # the directory of another build of Warren
     named = True  # whether the command line has --name
 
     def __init__(self, cluster, name, options):

@@ -63,7 +63,7 @@ def check_copies(first, *others):
     channel.queue(queue="urgent", durable=True, arguments={"x-queue-type": "classic", "x-max-priority": 5})
     channel.call("confirm.select")
     channel.publish_confirmed("orders", b"kept")
-    assert len(first.rows("list_members", "orders")) == 3, "the copies of a queue without a type"
+    assert len(first.rows("list_members", "orders")) == 3, "the replicas of a queue without a type"
     first.kill()
     channel = others[0].channel()
     wait_for(

@@ -24,7 +24,7 @@ def find(node, rule):
 
 
 def with_messages(members):
-    """Gives a healthy cluster messages that no remedy may lose. Returns the members."""
+    """Gives a healthy cluster messages that no suggested fix may lose. Returns the members."""
     first, *others = members
     policy(first, pattern="^kept$", ha_sync_mode="automatic")
     first.declare(queue="kept", durable=True)
@@ -51,17 +51,17 @@ def execute(node, command):
 
 
 def follow(node, rule, remedy=0, loses=False, by_hand=None, on=None, within=15):
-    """Waits for a problem and applies a remedy.
+    """Waits for a problem and applies a suggested fix.
 
     `by_hand` does what its text asks for. `loses`: it must announce a loss.
     """
 
     def with_remedy():
-        """A remedy may need the status of another node, which arrives later than the problem appears."""
+        """A suggested fix may need the status of another node, which arrives later than the problem appears."""
         found = find(node, rule)
         return found if all(remedy < len(problem["remedies"]) for problem in found) else []
 
-    for problem in wait_for(with_remedy, within, f"doctor reports {rule} with the remedy"):
+    for problem in wait_for(with_remedy, within, f"doctor reports {rule} with the suggested fix"):
         chosen = problem["remedies"][remedy]
         assert bool(chosen["loss"]) == loses, f"the announcement of a loss in {chosen}"
         if by_hand:

@@ -93,26 +93,26 @@ def await_members(node, members, queue="m"):
     )
 
 
-def await_equal_copies(node, copies, queue="m"):
-    """Waits until this many copies of an idle queue are in sync, and can read the same messages."""
+def await_equal_copies(node, replicas, queue="m"):
+    """Waits until this many replicas of an idle queue are in sync, and can read the same messages."""
 
     def are_equal():
         try:
             result = node.rows("verify_queue", queue)
-        except AssertionError:  # the copies differ or are damaged, or the queue has no owner at present
+        except AssertionError:  # the replicas differ or are damaged, or the queue has no owner at present
             return False
         compared = [(mirror["state"], mirror.get("compared_by_content")) for mirror in result["mirrors"]]
-        return compared == [("same", result["messages"])] * (copies - 1)
+        return compared == [("same", result["messages"])] * (replicas - 1)
 
     def are_in_sync():
-        # A copy is compared as soon as it has caught up. The controller adds it to the in-sync set later.
+        # A replica is compared as soon as it has caught up. The controller adds it to the in-sync set later.
         columns = ("name", "type", "synchronised_slave_pids")
         (row,) = (row for row in node.rows("list_queues", *columns) if row["name"] == queue)
         if row["type"] == "classic":
-            return len(short_names(row["synchronised_slave_pids"])) == copies - 1
-        return len(members_of(node, queue)) == copies
+            return len(short_names(row["synchronised_slave_pids"])) == replicas - 1
+        return len(members_of(node, queue)) == replicas
 
-    wait_for(lambda: are_equal() and are_in_sync(), what=f"{queue} has {copies} equal copies")
+    wait_for(lambda: are_equal() and are_in_sync(), what=f"{queue} has {replicas} equal replicas")
 
 
 def declared_quorum(members, queue="m", size=None):

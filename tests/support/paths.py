@@ -1,4 +1,4 @@
-"""The directories in which tests find the sources, the programs and their downloads."""
+"""The directories in which tests find the sources, the binaries and their downloads."""
 
 import os
 import pathlib

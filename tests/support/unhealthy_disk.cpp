@@ -1,6 +1,6 @@
 // Loaded into a broker with LD_PRELOAD. If $WARREN_UNHEALTHY_DISKS has a file whose name is the id of the process, the
-// number in it is the delay of each sync in milliseconds; a negative one makes syncs fail. If it has a file
-// "audit", the syncs, allocations and removals of all threads are appended to that, as "THREAD FUNCTION".
+// number in it is the delay of each fsync in milliseconds; a negative one makes fsyncs fail. If it has a file
+// "audit", the fsyncs, allocations and removals of all threads are appended to that, as "THREAD FUNCTION".
 #include <dlfcn.h>
 #include <pthread.h>
 #include <sys/stat.h>
@@ -38,7 +38,7 @@ int call_audited(const char* function, Arguments... arguments) {
 }
 
 int sync_when_due(const char* function, int file) {
-  // The file is read again and again, so that a sync ends as soon as the disk is well.
+  // The file is read again and again, so that an fsync ends as soon as the disk is healthy.
   for (int waited_ms = 0; waited_ms < delay_ms(); ++waited_ms) ::usleep(1000);
   if (delay_ms() >= 0) return call_audited(function, file);
   errno = EIO;

@@ -1,4 +1,4 @@
-"""Makes the syncs of running brokers slow, hang or fail, and their reads fail."""
+"""Makes the fsyncs of running brokers slow, hang or fail, and their reads fail."""
 
 import pathlib
 import subprocess
@@ -38,5 +38,5 @@ class UnhealthyDisks:
         (self.directory / "audit").write_text("")
 
     def audited(self):
-        """Returns the syncs, allocations and removals since start_audit(), as a set of (thread, function)."""
+        """Returns the fsyncs, allocations and removals since start_audit(), as a set of (thread, function)."""
         return {tuple(line.split()) for line in (self.directory / "audit").read_text().splitlines()}
