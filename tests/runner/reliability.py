@@ -1,4 +1,4 @@
-"""Runs tools/test --all and the soak test, which takes two hours, and writes build/reliability.md.
+"""Runs tools/test --all and the soak test, which takes two hours, and writes build/reliability.txt.
 
 The report shows the result of each promise in docs/reference/reliability.md, which names the tests.
 """
@@ -16,7 +16,7 @@ from tests.runner.steps import PYTEST
 from tests.support.paths import ROOT
 
 PAGE = ROOT / "docs/reference/reliability.md"
-REPORT = ROOT / "build/reliability.md"
+REPORT = ROOT / "build/reliability.txt"
 ROW = re.compile(r"^\| ([^|\n]*) \|[^|\n]*\| (`[^|\n]*) \|$", re.MULTILINE)  # promise, conditions, tests
 LINK = re.compile(r"\[([^]]*)\]\([^)]*\)")
 TEST = re.compile(r"`([\w-]+)(?:: ([^`]+))?`")  # a step, and the beginning of some of its files or tests

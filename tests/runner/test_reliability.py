@@ -46,7 +46,7 @@ def test_growth_in_the_soak_is_shown():
 
 
 def test_the_report_names_the_promises_that_failed(tmp_path):
-    page = "| A [queue](queue.md) works | | `step: test_a.py` |\n| Nothing is lost | durable | `step: test_b.py` |\n"
+    page = "| A [queue](#queues) works | | `step: test_a.py` |\n| Nothing is lost | durable | `step: test_b.py` |\n"
     (tmp_path / "step.log").write_text(LOG)
     report, failures = report_of(promises_in(page), {"step": tmp_path / "step.log"})
     assert "| A queue works | 2 passed |" in report
