@@ -13,7 +13,7 @@
 #include <string>
 
 #include "base/crowd.hpp"
-#include "broker/session/session_state.hpp"
+#include "broker/session/client_address.hpp"
 #include "server/settings/listener_settings.hpp"
 #include "server/transport/networks.hpp"
 #include "server/transport/tls_server.hpp"

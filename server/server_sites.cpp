@@ -9,6 +9,7 @@
 #include "server/log.hpp"
 #include "server/registry/admin_tasks.hpp"
 #include "server/server.hpp"
+#include "shard/control/registry_host.hpp"
 
 namespace warren::server {
 

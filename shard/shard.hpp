@@ -13,7 +13,6 @@
 #include "cluster/controller/controller.hpp"
 #include "shard/catalog_replica.hpp"
 #include "shard/control/control_port.hpp"
-#include "shard/control/registry_host.hpp"
 #include "shard/events/internal_publishers.hpp"
 #include "shard/flow/flow_control.hpp"
 #include "shard/pending_messages.hpp"

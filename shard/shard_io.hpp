@@ -16,8 +16,9 @@
 #include "base/record_tags.hpp"
 #include "base/spliced_bytes.hpp"
 #include "base/time.hpp"
+#include "broker/session/client_address.hpp"
 #include "broker/session/output.hpp"
-#include "broker/session/session.hpp"
+#include "broker/session/session_request.hpp"
 #include "cluster/controller/controller_effects.hpp"
 #include "cluster/controller/status/node_status.hpp"
 #include "cluster/membership/membership_service.hpp"
@@ -26,6 +27,10 @@
 #include "shard/shard_batch.hpp"
 #include "shard/storage/store_jobs.hpp"
 #include "shard/storage/wal_tracker.hpp"
+
+namespace warren::broker::session {
+class Session;
+}
 
 namespace warren::shard {
 
@@ -72,10 +77,15 @@ struct BackendReplied {
   access::BackendReplyPtr reply;  // not null
 };
 
+// Deletes a session out of line, so that the many users of this header do not depend on a session's internals.
+struct SessionDeleter {
+  void operator()(broker::session::Session* session) const;
+};
+
 // A session arrives from another shard, or returns because that shard refused it. The driver has already moved the
 // socket to this shard, with reading enabled.
 struct SessionMoved {
-  std::unique_ptr<broker::session::Session> session;
+  std::unique_ptr<broker::session::Session, SessionDeleter> session;
   Revision revision;                      // catalog revision of the shard that the session left
   std::size_t former_shard_sessions = 0;  // number of sessions that remain on that shard
   bool is_returned = false;               // the target shard refused the session and sent it back

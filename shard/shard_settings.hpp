@@ -13,7 +13,7 @@
 #include "broker/catalog/codec/catalog_image.hpp"
 #include "broker/definitions/commands.hpp"
 #include "broker/queue/storage/types.hpp"
-#include "broker/session/context.hpp"
+#include "broker/session/session_settings.hpp"
 #include "cluster/controller/identity.hpp"
 #include "cluster/controller/raft_state.hpp"
 #include "registry/settings.hpp"

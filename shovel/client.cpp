@@ -7,7 +7,7 @@
 
 #include "amqp/frame_writer.hpp"
 #include "amqp/properties.hpp"
-#include "broker/session/session_state.hpp"
+#include "broker/session/client_address.hpp"
 
 namespace warren::shovel {
 namespace {

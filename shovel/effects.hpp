@@ -9,7 +9,7 @@
 #include "base/bytes.hpp"
 #include "base/log_line.hpp"
 #include "broker/definitions/commands.hpp"
-#include "broker/session/session_state.hpp"
+#include "broker/session/client_address.hpp"
 #include "shovel/definitions/uri.hpp"
 
 namespace warren::shovel {

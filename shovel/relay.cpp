@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "amqp/properties.hpp"
-#include "broker/session/session_state.hpp"
+#include "broker/session/client_address.hpp"
 
 namespace warren::shovel {
 namespace {

@@ -28,6 +28,7 @@
 #include "server/membership/seed_discovery.hpp"
 #include "server/peers/peer_driver.hpp"
 #include "server/settings/settings.hpp"
+#include "shard/control/registry_host.hpp"
 #include "shard/shard.hpp"
 
 namespace warren::server {

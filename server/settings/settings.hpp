@@ -12,7 +12,7 @@
 
 #include "base/result.hpp"
 #include "broker/definitions/definitions.hpp"
-#include "broker/session/context.hpp"
+#include "broker/session/session_settings.hpp"
 #include "cluster/controller/proposals/definition_limits.hpp"
 #include "manage/core/admin_rules.hpp"
 #include "registry/settings.hpp"

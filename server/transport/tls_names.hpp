@@ -6,7 +6,7 @@
 #include <chrono>
 #include <string>
 
-#include "broker/session/session_state.hpp"
+#include "broker/session/client_address.hpp"
 #include "server/settings/listener_settings.hpp"
 
 namespace warren::server {

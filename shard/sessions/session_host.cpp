@@ -135,7 +135,7 @@ void SessionHost::on(SessionMoved& input) {
 }
 
 void SessionHost::move_away(SessionId id, ShardIndex to) {
-  auto session = std::make_unique<Session>(std::move(take(id)->session));
+  std::unique_ptr<Session, SessionDeleter> session(new Session(std::move(take(id)->session)));
   moves_.push_back({id, to, {std::move(session), context_.catalog.revision(), size()}});
 }
 

@@ -1,6 +1,9 @@
 #include "shard/sessions/session_moves.hpp"
+#include "broker/session/session.hpp"
 
 namespace warren::shard {
+
+void SessionDeleter::operator()(broker::session::Session* session) const { delete session; }
 
 bool accepts_session(const SessionMoved& moved, const broker::Catalog& catalog, std::size_t sessions) {
   // So that a publisher and a consumer can join the client that declared their queue.

@@ -6,6 +6,7 @@
 #include "cluster/controller/status/alarm_text.hpp"
 #include "manage/nodes/cluster_status.hpp"
 #include "manage/replication/member_state.hpp"
+#include "shard/control/registry_host.hpp"
 
 namespace warren::shard {
 namespace {

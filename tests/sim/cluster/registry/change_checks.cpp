@@ -1,4 +1,5 @@
 #include "tests/sim/cluster/registry/change_checks.hpp"
+#include "shard/control/registry_host.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,5 @@
 #include "tests/sim/cluster/registry/registry_client.hpp"
+#include "shard/control/registry_host.hpp"
 
 #include <algorithm>
 #include <utility>

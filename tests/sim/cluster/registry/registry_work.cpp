@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "shard/control/registry_host.hpp"
 #include "tests/sim/cluster/world.hpp"
 
 namespace warren::sim::multi_node {
