@@ -1,10 +1,10 @@
-// The last words of a process that ends by a broken invariant or a fault of memory.
+// Prints a crash report when the process dies of a broken invariant or a memory fault.
 #pragma once
 
 namespace warren::server {
 
-// From now on such an end writes the thread's AbortNote and its stack trace to standard error. The process still ends
-// by its signal, so it may leave a core dump. Signals that a sanitizer handles stay as they are.
+// Installs handlers that write the thread's AbortNote and stack trace to standard error on a crash. The process still
+// dies by its signal, so it may leave a core dump. Signals that a sanitizer handles are left alone.
 void report_aborts();
 
 }  // namespace warren::server

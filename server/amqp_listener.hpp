@@ -27,18 +27,18 @@ class AmqpListener {
   struct ListenerHandler {
     std::function<void()> on_listening;
     std::function<void(boost::asio::ip::tcp::socket)> on_accepted;
-    // The context that accepts the sockets and calls the function above; null: that of the listener.
+    // Returns the context that accepts a socket and calls the handler above. If null, the listener's own is used.
     std::function<boost::asio::io_context&()> accepting_context = nullptr;
   };
 
-  // Takes the port, but does not listen yet. Throws std::runtime_error with a message for the operator.
+  // Binds the port, but does not listen yet. Throws std::runtime_error with a message for the operator.
   AmqpListener(boost::asio::io_context& context, ListenerOptions options, ListenerHandler handler);
   ~AmqpListener() { close(); }
 
-  // Accepts clients, or no longer. If another process has taken the port meanwhile, tries again.
+  // Start and stop accepting clients. If another process has taken the port meanwhile, open() keeps retrying.
   void open();
   void close();
-  // Why it is open and does not listen; otherwise empty.
+  // Why the listener is not listening although it is open. Empty otherwise.
   const std::string& error() const { return error_; }
   // Callable from any thread.
   bool is_listening() const { return is_listening_; }
@@ -49,21 +49,21 @@ class AmqpListener {
  private:
   class AcceptLoop;
 
-  // Returns why the port cannot be taken; empty: it is taken.
+  // Returns why the port cannot be bound, or an empty string on success.
   std::string bind();
   void listen();
   void listen_later(std::string_view why);
 
   const ListenerOptions options_;
   const ListenerHandler handler_;
-  boost::asio::ip::tcp::acceptor acceptor_;  // has the port until it listens
+  boost::asio::ip::tcp::acceptor acceptor_;  // holds the port until the listener listens
   std::optional<persist::FileDescriptor> listening_;
   boost::asio::steady_timer retry_timer_;
-  PortClaim port_claim_;  // if the node chooses the port
+  PortClaim port_claim_;  // used only if the node chooses the port
   std::atomic<std::uint16_t> port_;
   std::atomic<bool> is_listening_ = false;  // whether `listening_` is set
   bool is_open_ = false;
-  std::string error_;  // not empty: `retry_timer_` runs
+  std::string error_;  // while this is not empty, `retry_timer_` runs
 };
 
 }  // namespace warren::server

@@ -21,37 +21,37 @@ class ShardThread;
 // this object.
 class AmqpListeners {
  public:
-  // Takes the ports and reads the TLS files, but does not listen yet. Throws std::runtime_error with a message for the
+  // Binds the ports and reads the TLS files, but does not listen yet. Throws std::runtime_error with a message for the
   // operator. `on_change` is called when addresses() has changed.
   AmqpListeners(
       boost::asio::io_context& context, const Settings& settings,
       const std::vector<std::unique_ptr<ShardThread>>& threads, std::function<void()> on_change = [] {});
 
-  // Accepts clients, or no longer.
+  // Start and stop accepting clients.
   void open();
   void close();
-  // Between them, an open listener rejects new clients. Connected ones stay.
+  // While suspended, an open listener rejects new clients. Existing connections stay.
   void suspend();
   void resume();
-  // Why one of the open listeners does not listen; empty: all do.
+  // Why one of the open listeners is not listening. Empty if all are.
   std::string error() const;
   // Callable from any thread.
   bool is_suspended() const { return is_suspended_; }
   // Reads the TLS files again, for new connections.
   void reload_certificates();
-  // Clients are rejected, because no file descriptors are left for them.
+  // Whether clients are being rejected for lack of file descriptors.
   bool lacks_descriptors() { return descriptors_.exhausted(lowest_free_descriptor()); }
 
   // The addresses that accept clients, with the ports that are in use. Callable from any thread.
   std::vector<ListenerSettings> addresses() const;
-  // Null: no listener uses TLS. Callable from any thread.
+  // Returns null if no listener uses TLS. Callable from any thread.
   const TlsServer* tls() const { return tls_.get(); }
 
  private:
   void add_listener(boost::asio::io_context& context, const AmqpListener::ListenerOptions& options);
   void on_listening(const AmqpListener& listener) const;
   bool has_handshake(const ListenerSettings& where) const { return where.tls || settings_.amqp.proxy_protocol; }
-  // Without a handshake these two run on the thread of the first shard, which saves a wake-up per client.
+  // If no handshake is needed, these two run on the first shard's thread, which saves a wake-up per client.
   void on_accepted(const AmqpListener& listener, boost::asio::ip::tcp::socket socket);
   void pass_to_shard(AcceptedClient client);
 
@@ -63,7 +63,7 @@ class AmqpListeners {
   ClientHandshakes handshakes_;
   std::vector<std::unique_ptr<AmqpListener>> listeners_;
   std::atomic<std::size_t> next_shard_ = 0;
-  bool is_open_ = false;  // or suspended
+  bool is_open_ = false;  // stays true while suspended
   std::atomic<bool> is_suspended_ = false;
 };
 

@@ -13,12 +13,12 @@
 
 namespace warren::server {
 
-// The thread of the shard that has the sessions of some connections.
+// The interface through which client connections reach the shard that runs their sessions.
 class SessionThread {
  public:
   // Passes an input to the shard and applies the effects. May be called while effects are being applied.
   virtual void run_input(shard::ShardInput input) = 0;
-  // The connection of this session is closed.
+  // Called when this session's connection has closed.
   virtual void on_closed(SessionId session) = 0;
   // See Session::body_space().
   virtual std::span<char> body_space(SessionId session) const = 0;
@@ -26,7 +26,7 @@ class SessionThread {
   virtual bool has_login(SessionId session) const = 0;
 
   ClientPacing pacing;
-  ClientPacing::Work last_work;  // for the last input
+  ClientPacing::Work last_work;  // the time that the last input took
 
  protected:
   ~SessionThread() = default;
@@ -58,7 +58,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   // Returns whether the socket may have more input.
   bool read_some(Instant now);
   void wait_writable();
-  // `resumed`: the socket had been full.
+  // `resumed`: the socket was full and has become writable.
   void write_some(bool resumed = false);
   void on_written();
   void finish();
@@ -68,7 +68,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   ByteStream stream_;
   broker::session::Output output_;
   ClientPacing::Client pace_;
-  std::size_t sent_bytes_ = 0;  // of output_
+  std::size_t sent_bytes_ = 0;  // the bytes of output_ sent so far
   bool writing_ = false;        // output_ is being written
   bool reading_ = true;
   bool has_login_ = false;

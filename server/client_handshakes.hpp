@@ -21,15 +21,15 @@
 
 namespace warren::server {
 
-// A client that may begin with AMQP.
+// A client that is ready to begin the AMQP handshake.
 struct AcceptedClient {
   boost::asio::ip::tcp::socket socket;
-  std::unique_ptr<TlsSession> tls;  // of this socket; null: in plain text
+  std::unique_ptr<TlsSession> tls;  // the socket's TLS session; null for plain text
   broker::session::ClientAddress address;
 };
 
-// Runs on the listeners' thread, so that many new clients do not delay the messages of others. The number of unfinished
-// handshakes and their time are bounded: a new one replaces the oldest one of the busiest address.
+// Runs on the listeners' thread, so that many new clients do not delay the messages of others. Unfinished handshakes
+// are limited in number and duration; at the limit, a new one evicts the oldest from the busiest address.
 class ClientHandshakes {
  public:
   using ReadyHandler = std::function<void(AcceptedClient)>;
@@ -38,10 +38,11 @@ class ClientHandshakes {
   ClientHandshakes(boost::asio::io_context& context, const AmqpListenerSettings& settings, Networks proxies,
                    ReadyHandler on_ready);
 
-  // `tls`: of the listener that accepted the socket; null: it is in plain text. A client that breaks the rules is
+  // `tls`: the TLS server of the accepting listener, or null for plain text. A client that violates the protocol is
   // disconnected, and the reason is logged.
   void start(boost::asio::ip::tcp::socket socket, const TlsServer* tls);
-  // For a client without PROXY header and TLS. None: it has already disconnected. Callable from any thread.
+  // Accepts a client that needs neither a PROXY header nor TLS. Returns nullopt if it has already disconnected.
+  // Callable from any thread.
   static std::optional<AcceptedClient> without_handshake(boost::asio::ip::tcp::socket socket);
   // Disconnects all clients that are not ready.
   void close();
@@ -74,7 +75,7 @@ class ClientHandshakes {
   std::uint64_t last_number_ = 0;
   boost::asio::steady_timer timer_;  // runs while clients are pending
   std::chrono::steady_clock::time_point log_period_began_{};
-  std::uint64_t period_refusals_ = 0;  // since then
+  std::uint64_t period_refusals_ = 0;  // refusals in the current period
 };
 
 }  // namespace warren::server

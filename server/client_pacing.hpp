@@ -1,4 +1,4 @@
-// Shortens the turns of clients with much traffic while a client with little traffic uses the same shard.
+// Shortens the turns of high-traffic clients while a low-traffic client uses the same shard.
 #pragma once
 
 #include <algorithm>
@@ -24,14 +24,14 @@ class ClientPacing {
     std::uint32_t turn_bytes = 4 * kBulkBytes;  // input that takes about one short turn
     std::uint32_t written_bytes = 0;            // since the last read, up to kBulkBytes
   };
-  // The time that an input has taken.
+  // The time that processing one input took.
   struct Work {
     std::chrono::nanoseconds step{0};
     std::chrono::nanoseconds effects{0};
   };
 
   bool has_short_turns(Instant now) const { return now < short_turns_until_; }
-  // The most bytes for the client's next read.
+  // Returns the maximum size of the client's next read.
   std::size_t read_bytes(const Client& client, Instant now) const {
     return has_short_turns(now) ? client.turn_bytes : limits::kReadBytesMax;
   }
@@ -42,7 +42,7 @@ class ClientPacing {
     const bool is_ack = std::exchange(client.written_bytes, 0) > 2 * bytes;
     if (bytes >= kBulkBytes) {
       client.bulk_until = now + kMemory_ms;
-      // The writes to many consumers take as long for few messages as for many.
+      // Writing to many consumers takes as long for a few messages as for many.
       const auto wanted = std::max<std::chrono::nanoseconds>(kShortTurn, work.effects / 2);
       const auto fitting = static_cast<std::size_t>(wanted * bytes / std::max(work.step, std::chrono::nanoseconds(1)));
       client.turn_bytes =

@@ -20,8 +20,9 @@ Result<std::vector<manage::DefinitionsFile>, std::string> read_definitions_files
 // The definitions of a new cluster: those of the files, or else the default user and vhost.
 Result<std::vector<broker::Command>, std::string> first_definitions(const Settings& settings, ShardIndex shards);
 
-// Imports the configured files, then calls `done`. An error is logged and ends the import, because the cluster has
-// definitions without it. Runs on the thread of the first shard. Requires: the gateway outlives the import.
+// Imports the configured files, then calls `done`. An error is logged and ends the import, without stopping the node,
+// because the cluster already has definitions. Runs on the thread of the first shard. Requires: the gateway outlives
+// the import.
 void import_definitions_files(const Settings& settings, const broker::Catalog& catalog, AdminGateway& gateway,
                               std::function<void()> done);
 

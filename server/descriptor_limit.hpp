@@ -1,4 +1,4 @@
-// Limits the file descriptors of clients, so that operators, peers and storage always get theirs.
+// Limits the file descriptors that clients may use, so that some always remain for operators, peers and storage.
 #pragma once
 
 #include <atomic>
@@ -27,8 +27,7 @@ class DescriptorLimit {
 // Raises the limit of this process as far as the system allows, and returns it.
 std::uint64_t raise_descriptor_limit();
 
-// Returns how many connections without a login one kind of port may keep, so that they leave descriptors for the
-// others.
+// Returns how many unauthenticated connections one kind of port may keep, so that descriptors remain for the others.
 std::size_t strangers_max();
 
 // Grows the kernel's table of descriptors in advance. In a process with several threads, each doubling blocks the

@@ -8,7 +8,7 @@
 
 namespace warren::server {
 
-// Decides when a thread without work polls before it sleeps. Each poll in vain doubles the pause until the next one.
+// Decides whether an idle thread polls before it sleeps. Each fruitless poll doubles the pause until the next one.
 class PollBackoff {
  public:
   // Call once per event.
@@ -21,7 +21,7 @@ class PollBackoff {
  private:
   static constexpr unsigned kPauseMax = 256;
 
-  unsigned pause_ = 0;  // in events
+  unsigned pause_ = 0;  // measured in events
   unsigned events_left_ = 0;
 };
 
@@ -30,8 +30,8 @@ class PollBackoff {
 void run_event_loop(boost::asio::io_context& context, std::chrono::microseconds poll_time);
 
 // Like context.run(), for a thread that only serves clients and owns no queues or definitions. It is the last line of
-// defense: an exception that no guard has caught is logged, and the loop continues. The connection whose handler was
-// dropped ends with its last owner or its timeout. `connection` names such connections in the log.
+// defense: an exception that no guard has caught is logged, and the loop continues. The affected connection ends when
+// its last owner releases it or it times out. `connection` names such connections in the log.
 void run_client_loop(boost::asio::io_context& context, std::string_view connection);
 
 }  // namespace warren::server

@@ -14,7 +14,8 @@ void log(LogLine line);
 // Waits until all lines are written. Must be called before the process ends without destructors.
 void flush_log();
 
-// For the log writer itself. Null: there is none any more. Requires: no other thread logs while it is being destroyed.
+// Called by the log writer to register itself, and with null to unregister. Requires: no other thread logs while the
+// writer is being destroyed.
 void set_log_writer(LogWriter* writer);
 
 }  // namespace warren::server

@@ -1,4 +1,4 @@
-// Checks the files that settings name, as a start would read them.
+// Checks that the files named in the settings can be read as they would be at startup.
 #pragma once
 
 #include <string>
@@ -8,12 +8,12 @@
 
 namespace warren::server {
 
-// Returns a message for each section of TLS settings that is in use, for the backends of logins, and for the
-// definitions, if their files cannot be used.
+// Returns an error message for each unusable file of the TLS sections in use, the authentication backends and the
+// definitions.
 std::vector<std::string> check_named_files(const Settings& settings);
 
-// Returns why the TLS files of `changed` would stop the next start; empty: they would not. Reads no files of sections
-// that `running` uses too, because TlsServer follows these.
+// Returns why the TLS files of `changed` would make the next start fail, or an empty string. Skips sections that
+// `running` also uses, because TlsServer already watches their files.
 std::string check_changed_tls(const Settings& changed, const Settings& running);
 
 // Returns an error message if a TLS listener has no certificate setting, which no file could make up for; otherwise

@@ -1,4 +1,4 @@
-// The entry to Server for main(), which would take long to compile with the members of that class.
+// The entry point for main(). It hides Server, whose members would make main() slow to compile.
 #pragma once
 
 #include <functional>

@@ -56,12 +56,12 @@ class Server {
  private:
   enum class FileImportState : std::uint8_t { pending, running, done };
   struct Start {
-    std::atomic<FileImportState> file_import;  // of load_definitions
+    std::atomic<FileImportState> file_import;  // the state of the load_definitions import
     bool is_serving = false;                   // clients wait only for that import
-    bool has_founded = false;                  // this process has begun a cluster on an empty disk
+    bool has_founded = false;  // this process founded a cluster on an empty disk
   };
   struct Stop {
-    std::optional<StopReason> reason;  // none: the stop has not begun
+    std::optional<StopReason> reason;  // nullopt until the stop begins
     std::string fatal_error;           // why the node must not continue
     std::size_t ended_threads = 0;
   };
@@ -71,13 +71,13 @@ class Server {
   void open_peers(PeerSettings link);
   ProcessControl process_control();
   void open_admin_interfaces(std::unique_ptr<StartupSocket> startup);
-  // Clients may connect once the node has the catalog.
+  // Allows or stops client connections. Clients may connect once the node has the catalog.
   void set_serving(bool on);
   // Logs the lines for which tools such as Testcontainers wait.
   void log_startup() const;
   void import_files();
 
-  // the sites beside AMQP: server_sites.cpp
+  // Endpoints other than AMQP; defined in server_sites.cpp.
   void open_http();
   // Whether a user may log in from another host.
   bool has_remote_user() const;
@@ -88,7 +88,7 @@ class Server {
   void run_admin_task(registry::nacos::AdminTask task, std::string user, std::string address,
                       std::function<void(registry::nacos::HttpReply)> done);
 
-  // the cluster secret: server_secrets.cpp
+  // The cluster secret; defined in server_secrets.cpp.
   void open_secret_file();
   manage::CurrentSecrets current_secrets() const;
   // These two run on the thread of the first shard.
@@ -100,17 +100,17 @@ class Server {
   manage::ProcessStatus process_status() const;
   void on_signal(int signal);
   void reload();
-  // May be called again. The process then ends if any of the calls has asked for that.
+  // Begins to stop. May be called repeatedly; the process exits rather than restarts if any call asked for that.
   void stop(StopReason reason);
   void on_thread_ended();
 
   Settings settings_;
-  LogWriter log_writer_;  // before everything that logs from a thread of its own
+  LogWriter log_writer_;  // declared before everything that logs from its own thread
   const ReadSettings read_settings_;
   const Instant started_ms_;
   const std::string run_dir_;
   cluster::NodeIdentity identity_;
-  // Peers, logins and the registry all run on the thread of the first shard. After run() begins, only that one uses it.
+  // After run() begins, used only on the first shard's thread, where peers, authentication and the registry all run.
   std::optional<manage::SecretFile> secret_file_;
   Stop stop_;
   Start start_;
@@ -119,8 +119,8 @@ class Server {
   boost::asio::io_context http_context_{1};
   SignalReader signals_;
   boost::asio::steady_timer shutdown_timer_{context_};
-  std::shared_ptr<TlsServer> cluster_tls_;    // null: nodes have no certificates
-  std::unique_ptr<RegistryServer> registry_;  // null: it is off. Outlives all that may hold its handlers
+  std::shared_ptr<TlsServer> cluster_tls_;  // null unless cluster certificates are configured
+  std::unique_ptr<RegistryServer> registry_;  // null if disabled; outlives everything that may hold its handlers
   std::unique_ptr<StallWatch> stalls_;
   std::vector<std::unique_ptr<ShardThread>> threads_;
   std::unique_ptr<AmqpListeners> amqp_listeners_;
@@ -129,12 +129,12 @@ class Server {
   std::unique_ptr<PeerDriver> peer_driver_;
   std::unique_ptr<NodeAdmin> admin_;
   std::unique_ptr<AdminGateway> gateway_;
-  std::unique_ptr<LoginBackends> logins_;  // its threads call into the parts above, and those below call it
+  std::unique_ptr<LoginBackends> logins_;  // its threads call the members above, and the members below call it
   std::unique_ptr<ControlSocket> control_socket_;
   std::unique_ptr<MetricsScraper> metrics_;
   std::unique_ptr<HttpServer> http_server_;
   std::unique_ptr<NodeDisk> disk_;         // after the threads, so that its work ends before they are destroyed
-  std::unique_ptr<BackupRunner> backups_;  // after them, because its threads use the disk and the shards
+  std::unique_ptr<BackupRunner> backups_;  // declared after the disk and the shards, which its threads use
   std::unique_ptr<BackupScheduler> backup_scheduler_;  // null: no backups are scheduled
 };
 

@@ -13,7 +13,7 @@ namespace warren::server {
 // (limits::kPublishWindowBytes) and the consumers' windows bound the length.
 class ShardInbox {
  public:
-  // True: the receiver must be woken, because the inbox was empty.
+  // Returns true if the inbox was empty, in which case the receiver must be woken.
   bool push(shard::ShardBatch batch) {
     const std::lock_guard lock(mutex_);
     batches_.push_back(std::move(batch));

@@ -33,7 +33,8 @@ class ShardThread final : public SessionThread {
   ShardThread(shard::ShardSettings settings, std::vector<std::unique_ptr<ShardThread>>& all, NodeDisk& disk,
               persist::WalWriter wal, StallWatch& stalls);
 
-  // Callable from any thread, down to disk_calls(). `ended` is called on the shard's thread after its loop has ended.
+  // The functions from here down to disk_calls() are callable from any thread. `ended` is called on the shard's thread
+  // after its loop has ended.
   void start(std::chrono::microseconds poll_time, std::function<void()> ended);
   // Called before start().
   void connect(PeerDriver& peer_driver, LoginBackends& logins) {
@@ -41,7 +42,7 @@ class ShardThread final : public SessionThread {
     logins_ = &logins;
   }
   void join() { thread_.join(); }
-  // A connection of this process, over one end of a socket pair.
+  // Accepts a connection from this process, over one end of a socket pair.
   void accept_internal(int descriptor, broker::session::ClientAddress peer);
   void accept_client(AcceptedClient client);
   void post_input(shard::ShardInput input);
@@ -79,11 +80,12 @@ class ShardThread final : public SessionThread {
   void receive_batches();
   void set_wakeup(Instant at_ms);
   void start_connection(ByteStream stream, broker::session::ClientAddress address);
-  // `first`: the input that gives the session to the shard.
+  // `first`: the input that hands the session to the shard.
   void add_connection(SessionId id, ByteStream stream, shard::ShardInput first);
   void remove_connection(SessionId id);
   void move_connection(shard::MoveSession move);
-  // Keeps the loop running until a connection has arrived. False: it has ended. Callable from any thread.
+  // Keeps the loop running until a connection has arrived. Returns false if the loop has already ended. Callable from
+  // any thread.
   bool expect_connection() { return arriving_connections_.fetch_add(1) >= 0; }
   void stop_if_idle();
   ClientConnection* connection(SessionId id);
@@ -105,7 +107,8 @@ class ShardThread final : public SessionThread {
   std::unordered_map<std::uint64_t, std::shared_ptr<ClientConnection>> connections_;
   std::atomic<std::size_t> client_count_{0};           // size of connections_, for other threads
   std::atomic<bool> has_had_clients_{false};           // set before a connection is read
-  std::atomic<std::int64_t> arriving_connections_{0};  // from other shards; negative once the loop has ended
+  // Connections moving here from other shards; negative once the loop has ended.
+  std::atomic<std::int64_t> arriving_connections_{0};
   std::uint64_t last_session_;
   std::vector<shard::ShardInput> pending_inputs_;  // received while another input is being processed
   std::vector<shard::ShardInput> running_inputs_;
@@ -114,7 +117,7 @@ class ShardThread final : public SessionThread {
   PeerDriver* peer_driver_ = nullptr;
   LoginBackends* logins_ = nullptr;
   bool is_running_input_ = false;
-  std::chrono::steady_clock::time_point next_check_at_;  // of the invariants
+  std::chrono::steady_clock::time_point next_check_at_;  // when the invariants are checked next
   bool sync_scheduled_ = false;
   bool shutting_down_ = false;
   bool waits_for_controller_shard_ = index_ != shard::kControllerShard;

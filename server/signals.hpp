@@ -12,7 +12,8 @@ namespace warren::server {
 // Blocks the three signals for good. Requires: the process has only one thread; later ones inherit the setting.
 void block_signals();
 
-// Takes blocked signals while its context runs. Requires: the context does not run after its destruction.
+// Receives the blocked signals while its context runs. Requires: the context does not run after this object is
+// destroyed.
 class SignalReader {
  public:
   // `on_signal` is called on the context's thread. Throws std::system_error if there is no free file descriptor.

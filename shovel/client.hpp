@@ -16,18 +16,18 @@
 
 namespace warren::shovel {
 
-// A client has two channels, which open when they are used. Only the first one carries messages.
+// A client has two channels, which open on first use. Only the data channel carries messages.
 inline constexpr ChannelNumber kDataChannel = 1;
 inline constexpr ChannelNumber kControlChannel = 2;
 
-// A valid method from the broker. Its texts last for the call of a handler.
+// A valid method from the broker. Its strings are valid only during the handler call.
 struct Received {
   ChannelNumber channel = 0;
   const amqp::Method& method;
   broker::MessageRef message = {};  // null unless the method carries one; its properties are valid
-  std::uint64_t body_bytes = 0;     // as sent
+  std::uint64_t body_bytes = 0;  // the body size as the broker sent it
 
-  // The size of a body that the client has not kept whole; 0: it has. Requires: a message.
+  // Returns the body's size if the client did not keep all of it, otherwise 0. Requires: `message` is set.
   std::uint64_t dropped_body_bytes() const { return body_bytes == message->body_bytes() ? 0 : body_bytes; }
 
   template <class Method>
@@ -38,8 +38,8 @@ struct Received {
 
 // Why a connection has ended.
 struct Failure {
-  std::uint16_t code = 0;     // of the broker's connection.close; 0: there was none
-  std::string text = {};      // empty: the client has closed it in order
+  std::uint16_t code = 0;  // the code of the broker's connection.close; 0 if there was none
+  std::string text = {};  // empty if the client closed the connection cleanly
   bool is_abandoned = false;  // the caller stopped waiting for a request that may still take effect
 };
 
@@ -50,59 +50,60 @@ class Client {
   using Handler = std::function<void(const Received&)>;
   using ErrorHandler = std::function<void(const amqp::ChannelClose&)>;
 
-  static constexpr std::size_t kWriteBytes = 256 << 10;  // about the most that publishes add to one output
+  static constexpr std::size_t kWriteBytes = 256 << 10;  // the approximate limit on what publishes add to one output
   static constexpr Instant kReplyTimeout_ms = 60'000;
 
-  // `on_event` gets connection.open-ok, and each method on a channel that answers no call. Bodies are cut to
-  // `body_bytes_max`. Requires: `now` outlives the client, and has the present time at each call.
+  // `on_event` gets connection.open-ok, and each method on a channel that answers no call. Bodies are truncated to
+  // `body_bytes_max`. Requires: `now` outlives the client, and holds the current time at each call.
   Client(Uri uri, std::string name, const Now& now, Handler on_event, std::size_t body_bytes_max = SIZE_MAX);
 
   // ---- for the driver ----
 
-  // A longer body is not kept: its message arrives with an empty one. Publishing a longer message raises the limit,
-  // because the broker may return it.
+  // Sets the size above which a body is dropped, so that its message arrives with an empty body. Publishing a longer
+  // message raises the limit, because the broker may return it.
   void set_body_limit(std::uint64_t bytes) { body_limit_ = bytes; }
   std::uint64_t body_limit() const { return body_limit_; }
   // The received bytes of a body that is still arriving.
   std::size_t partial_body_bytes() const { return incoming_.kept_bytes; }
 
   void on_bytes(std::string_view input);
-  // Ends the connection at once. Only the first reason counts.
+  // Ends the connection at once. Only the first reason is kept.
   void fail(Failure failure);
-  // Silence is no failure while the socket is not read.
+  // Tells the client whether the socket is being read. While it is not, a lack of input is not a failure.
   void set_reading(bool on);
   void tick();
   Instant deadline() const;
   bool has_output() const { return !output_.empty() || outgoing_; }
-  // Exchanges the output for `spare`, whose memory is used again.
+  // Returns the pending output, and reuses the memory of `spare` for the next.
   ByteBuffer take_output(ByteBuffer spare);
 
-  // ---- for the user; all that send require is_open() ----
+  // ---- for the user; all functions that send require is_open() ----
 
-  // The handler gets the reply that belongs to the method. If the broker closes the channel, only the oldest call gets
-  // the error; without `on_error` it is an event.
+  // Sends a method, and passes its reply to `on_reply`. If the broker closes the channel, only the oldest pending call
+  // gets the error; without `on_error`, the error is reported as an event.
   void call(ChannelNumber channel, const amqp::Method& method, Handler on_reply = {}, ErrorHandler on_error = {});
-  // These two use the data channel. Replies are events.
+  // These two send on the data channel. Replies arrive as events.
   void send(const amqp::Method& method) { amqp::append_method_frame(output_for(kDataChannel), kDataChannel, method); }
   void send_frames(std::string_view frames) { output_for(kDataChannel).append(frames); }
   bool can_publish() const { return !outgoing_ && output_.size() < kWriteBytes && !blocked_; }
-  // Whether one frame can have this payload. Brokers close the connection for a larger one.
+  // Whether a payload of this size fits in one frame. Brokers close the connection for a larger one.
   bool fits_in_frame(std::size_t bytes) const { return bytes + amqp::kFrameOverheadBytes <= frame_max_; }
   // Sends the body of the message with these properties. Requires: can_publish().
   void publish(const amqp::BasicPublish& method, std::string_view properties, broker::MessageRef message);
-  // Drops the calls of the data channel, and its further input. Requires: it is not used before `then` is called.
+  // Closes the data channel, dropping its pending calls and further input. Requires: it is not used until `then` is
+  // called.
   void close_channel(std::function<void()> then);
-  // No handler is called after this.
+  // Closes the connection. No handler is called afterwards.
   void close();
 
   bool is_open() const { return state_ == State::open; }
   bool has_calls() const { return is_open() && (!channels_[0].calls.empty() || !channels_[1].calls.empty()); }
-  // Null: the connection has not ended.
+  // Why the connection ended, or null if it has not.
   const Failure* failure() const { return state_ == State::closed ? &failure_ : nullptr; }
-  // Why the broker accepts no publishes; none: it does.
+  // Why the broker is blocking publishes, or nullopt if it is not.
   const std::optional<std::string>& blocked() const { return blocked_; }
   const Uri& uri() const { return uri_; }
-  // A text of connection.start, such as "cluster_name"; empty: there is none.
+  // Returns a string property from connection.start, such as "cluster_name", or an empty string if it is absent.
   std::string_view server_property(std::string_view name) const;
 
  private:
@@ -114,8 +115,8 @@ class Client {
   };
   struct Channel {
     bool is_open = false;             // channel.open was sent
-    Ring<Call> calls;                 // without a reply, oldest first
-    std::function<void()> on_closed;  // not null: channel.close was sent
+    Ring<Call> calls;  // calls that await a reply, oldest first
+    std::function<void()> on_closed;  // set once channel.close was sent
   };
   // The message that is arriving.
   struct Incoming {
@@ -124,8 +125,8 @@ class Client {
     amqp::Method method;
     broker::MessageBuilder builder;
     std::uint64_t body_bytes = 0;
-    std::size_t wanted_bytes = 0;  // that the builder lacks
-    std::size_t kept_bytes = 0;    // that it has
+    std::size_t wanted_bytes = 0;  // body bytes that the builder still needs
+    std::size_t kept_bytes = 0;  // body bytes that the builder holds
   };
 
   void on_method(const amqp::Frame& frame);
@@ -135,7 +136,7 @@ class Client {
   void tune(const amqp::ConnectionTune& offer);
   void on_channel_method(const Received& received);
   void on_channel_error(const Received& received);
-  // Opens the channel unless it is open.
+  // Returns the output buffer for a frame on the channel, opening the channel first if necessary.
   ByteBuffer& output_for(ChannelNumber channel);
   ByteBuffer& output() { return outgoing_ ? deferred_ : output_; }
   void continue_body();
@@ -151,20 +152,20 @@ class Client {
   std::uint64_t body_limit_ = limits::kBodyBytesCeiling;
   State state_ = State::starting;
   Failure failure_;
-  amqp::Table server_properties_;  // only short texts
+  amqp::Table server_properties_;  // only those that are short strings
   std::uint32_t frame_max_ = limits::kFrameBytesMin;
   std::optional<std::string> blocked_;
   std::array<Channel, 2> channels_;
   amqp::FrameReader reader_;
   Incoming incoming_;
   ByteBuffer output_;
-  broker::MessageRef outgoing_;     // its body is only partly in the output
-  std::size_t outgoing_bytes_ = 0;  // that part
+  broker::MessageRef outgoing_;  // a message whose body is only partly in the output
+  std::size_t outgoing_bytes_ = 0;  // the bytes of that body already in the output
   ByteBuffer deferred_;             // frames that must follow that body
   bool is_reading_ = true;
   Instant received_at_;
   Instant sent_at_;
-  Instant waiting_since_;  // for the handshake, the close, or any frame on a channel while there are calls
+  Instant waiting_since_;  // start of the wait for the handshake, the close, or a reply to pending calls
 };
 
 }  // namespace warren::shovel

@@ -14,18 +14,18 @@
 
 namespace warren::shovel {
 
-// Never used twice. The upper half is the number of the link.
+// Identifies a socket, and is never reused. The upper 32 bits are the number of the link.
 using SocketId = std::uint64_t;
 
-// The driver reports only a failure. The socket is read from the start, and may be written at once.
+// Opens a connection. The driver reports only a failure. The socket is read from the start, and may be written at once.
 struct Connect {
   SocketId socket = 0;
   Uri uri;
-  broker::session::ClientAddress client;  // as which a shard accepts a local connection
-  std::string vhost = {};                 // of the link
+  broker::session::ClientAddress client;  // the address under which a shard accepts a local connection
+  std::string vhost = {};  // the link's vhost
 };
 
-// The driver gives the buffer back when all is sent. A socket has one write at a time.
+// Writes bytes. The driver returns the buffer when all are sent. A socket has at most one write in progress.
 struct Write {
   SocketId socket = 0;
   ByteBuffer bytes;
@@ -36,12 +36,12 @@ struct SetReading {
   bool on = true;
 };
 
-// Also follows a failure.
+// Closes a socket. Also issued after a failure.
 struct Close {
   SocketId socket = 0;
 };
 
-// The driver proposes a command, and ignores the result.
+// For a broker::Command, the driver proposes it and ignores the result.
 using Effect = std::variant<Connect, Write, SetReading, Close, broker::Command, LogLine>;
 using Effects = std::vector<Effect>;
 

@@ -1,4 +1,4 @@
-// Two connections with a relay between them: opens them, closes them in order, and opens them again after a failure.
+// Two connections with a relay between them. A link opens them, closes them cleanly, and reopens them after a failure.
 #pragma once
 
 #include <array>
@@ -18,38 +18,38 @@
 
 namespace warren::shovel {
 
-// Shared by the links of a node.
+// State and settings shared by the links of a node.
 struct Environment {
   const broker::Catalog& catalog;
   std::string node_name;
   std::string default_cluster_name;  // the node's setting, which may be empty
-  std::uint64_t cluster_id = 0;      // the same on all nodes of this cluster, and in no other one
+  std::uint64_t cluster_id = 0;  // the same on all nodes of this cluster, and unique to it
   Rng rng;
-  std::uint64_t max_message_size = limits::kBodyBytesMaxDefault;  // of bodies from other brokers
-  std::size_t binding_bytes_max = SIZE_MAX;                       // beyond it, links of the vhosts with the most fail
-  VhostShares binding_bytes = {};                                 // of the copies that links keep of bindings
+  std::uint64_t max_message_size = limits::kBodyBytesMaxDefault;  // the limit for bodies from other brokers
+  std::size_t binding_bytes_max = SIZE_MAX;  // above this, the links of the vhosts that use the most fail
+  VhostShares binding_bytes = {};  // the memory of the links' copies of bindings, by vhost
   Now now = {};
-  std::size_t held_bytes_max = 0;  // a link that holds more does not read its source
+  std::size_t held_bytes_max = 0;  // a link that holds more than this stops reading its source
   Effects effects = {};
 
   std::string_view cluster_name() const { return broker::cluster_name_of(catalog, default_cluster_name); }
 };
 
-// The classes in links/ decide what is declared and consumed. step() must follow every other call.
+// The classes in links/ decide what is declared and consumed. step() must be called after every other call.
 class Link {
  public:
   // Requires: the plan has settings, and the environment outlives the link.
   Link(Plan plan, std::uint32_t number, Environment& environment);
   virtual ~Link() = default;
 
-  // These ignore former sockets.
+  // Socket events. Events of former sockets are ignored.
   void on_bytes(SocketId socket, std::string_view bytes);
   void on_written(SocketId socket, ByteBuffer buffer);
   void on_closed(SocketId socket, std::string reason);
-  // The catalog has changed, but not the version of the plan.
+  // Called when the catalog has changed but the plan's version has not.
   virtual void on_planned(const Plan&) {}
   virtual void restart();
-  // Waits briefly for the open confirms.
+  // Stops the link, after a brief wait for outstanding confirms.
   void stop();
   void step();
 
@@ -59,23 +59,23 @@ class Link {
   const Plan& plan() const { return plan_; }
   LinkStatus status() const;
   bool has_failed() const { return status_.failures != 0; }
-  // Null: it does not migrate this queue.
+  // Returns the queue's migration state, or null if this link does not migrate it.
   virtual const MigratedQueue* migrated(QueueId) const { return nullptr; }
 
  protected:
   using Then = std::function<void()>;
 
-  // Both connections have opened. Leads to set_running().
+  // Called when both connections are open. Must eventually lead to set_running().
   virtual void start() = 0;
-  // Precedes each repetition of refused messages.
+  // Called before each retry of refused messages.
   virtual void prepare_destination(Then then) { then(); }
   // Gives the delivery to the relay.
   virtual void forward(Delivered delivered) = 0;
-  // The destination has confirmed these messages, including those that it has dropped as unroutable.
+  // Called when the destination has confirmed messages, including any that it dropped as unroutable.
   virtual void on_confirmed(std::uint64_t /*messages*/) {}
   // Called in each step between start() and a failure or stop. Returns when it must be called again.
   virtual Instant poll() { return kNever; }
-  // Returns true if the next attempt will be different, and so begins at once.
+  // Called with a failure of the source. Returns true if the next attempt will differ, and so can begin at once.
   virtual bool learn_from(const Failure& /*of_source*/) { return false; }
   // Whether the consumer must last as long as the connection, to show others that it may hold unacked messages.
   virtual bool keeps_consumer() const { return false; }
@@ -85,22 +85,24 @@ class Link {
   Relay& relay() { return *relay_; }
   Environment& environment() const { return environment_; }
   Instant now() const { return environment_.now.instant_ms; }
-  // None: it was deleted.
+  // Returns the link's vhost, or an unset id if the vhost was deleted.
   VhostId vhost() const;
   void set_running();
   void fail(std::string reason);
-  // At most one per minute.
+  // Logs a problem, at most once a minute.
   void log_problem(const std::string& text);
-  // Takes an existing queue as it is. `then` gets its ready messages. Requires: the name outlives the connection.
+  // Declares the queue unless it exists, in which case it is used as it is. `then` receives its number of ready
+  // messages. Requires: the name outlives the connection.
   static void ensure_queue(Client& client, amqp::QueueDeclare wanted, std::function<void(std::uint32_t)> then);
   // Requires: !is_consuming(), and the method has a tag.
   void consume(amqp::BasicConsume method, std::uint64_t prefetch_max, Then then = {},
                Client::ErrorHandler on_error = {});
-  // Ends the deliveries. Those of a consumer that is kept are ignored, and return when the connection closes.
+  // Stops the deliveries. If the consumer is kept, further deliveries are ignored, and are requeued when the connection
+  // closes.
   void cancel();
   bool is_consuming() const { return !consumer_tag_.empty(); }
 
-  // Marks reach the catalog within a second, and when the link stops.
+  // Read and write the link's named progress marks. They reach the catalog within a second, and when the link stops.
   std::optional<std::uint64_t> mark(const std::string& name) const;
   void set_mark(const std::string& name, std::uint64_t value);
   // Closes the connections for good, and deletes the parameter.
@@ -110,10 +112,10 @@ class Link {
  private:
   enum class Phase : std::uint8_t { waiting, connecting, started, draining, closing };
   struct End {
-    std::unique_ptr<Client> client;  // null while waiting
+    std::unique_ptr<Client> client;  // null while waiting to reconnect
     SocketId socket = 0;
     std::size_t uri = 0;
-    std::optional<ByteBuffer> spare;  // none: a write is in progress
+    std::optional<ByteBuffer> spare;  // nullopt while a write is in progress
   };
 
   const LinkSettings& settings() const { return *plan_.settings(); }
@@ -142,22 +144,22 @@ class Link {
   Environment& environment_;
   LinkStatus status_;
   Phase phase_ = Phase::waiting;
-  Instant phase_ends_at_ = 0;  // of waiting and draining
-  Instant next_delay_ms_ = 0;  // of the next waiting; kNever: it has no end
+  Instant phase_ends_at_ = 0;  // the end of the waiting or draining phase
+  Instant next_delay_ms_ = 0;  // the delay before the next reconnect, or kNever
   Instant poll_at_ = kNever;
   bool is_stopping_ = false;
   std::array<End, 2> ends_;
   SocketId last_socket_;
-  std::optional<Relay> relay_;  // none while waiting
-  bool is_reading_ = true;      // the source
+  std::optional<Relay> relay_;  // nullopt while waiting to reconnect
+  bool is_reading_ = true;  // whether the source is being read
   std::uint64_t prefetch_max_ = UINT16_MAX;
   std::string consumer_tag_;
   bool ignores_deliveries_ = false;             // for the rest of this connection; see cancel()
-  std::map<std::string, std::uint64_t> marks_;  // that the catalog may lack
+  std::map<std::string, std::uint64_t> marks_;  // marks that may not be in the catalog yet
   Instant report_at_ = kNever;
   Instant finish_at_ = kNever;
   bool is_finished_ = false;
-  Instant quiet_until_ = 0;  // no further problem is logged
+  Instant quiet_until_ = 0;  // no further problem is logged until then
 };
 
 }  // namespace warren::shovel

@@ -1,4 +1,4 @@
-// A link that the catalog asks for, and the node that must run it.
+// A link that the catalog defines, and the node that must run it.
 #pragma once
 
 #include <cstdint>
@@ -17,9 +17,9 @@ enum class LinkKind : std::uint8_t { shovel, exchange, queue, migration };
 struct LinkKey {
   LinkKind kind = LinkKind::shovel;
   std::string vhost = {};
-  std::string name = {};      // of its parameter, or of the federated exchange or queue
+  std::string name = {};  // the name of the link's parameter, or of the federated exchange or queue
   std::string upstream = {};  // federation only
-  std::string source = {};    // the exchange or queue at the upstream; the part of a migration
+  std::string source = {};  // the exchange or queue at the upstream; for a migration, identifies the part
 
   friend auto operator<=>(const LinkKey&, const LinkKey&) = default;
 };
@@ -33,22 +33,22 @@ struct FormerQueue {
 
 struct Plan {
   LinkKey key;
-  NodeId node = {};           // none: no node can run it
-  std::uint64_t version = 0;  // when it changes, the link starts again
+  NodeId node = {};  // unset if no node can run the link
+  std::uint64_t version = 0;  // the link restarts when this changes
   std::uint64_t parameter_id = 0;
-  // A text says why the link cannot run.
+  // The link's definition, or a string that says why the link cannot run.
   std::variant<std::string, ShovelDefinition, Upstream, MigrationDefinition> definition = {};
-  std::vector<QueueId> queues = {};  // of this part of a migration, ascending
-  // The node that has the only copy of a queue at one of its ends; none: there is no such queue. While that node is
-  // cut off, the link can move no message on any other node.
+  std::vector<QueueId> queues = {};  // the queues of this part of a migration, ascending
+  // The node that holds the only replica of a queue at one of the link's ends, if there is such a queue. While that
+  // node is cut off, the link can move no messages on any other node.
   NodeId bound_to = {};
-  // The queue at the source that collects an exchange's messages for this link alone; empty: there is none.
+  // The queue at the source that collects an exchange's messages for this link alone; empty if there is none.
   std::string own_queue = {};
   // The queues that a shovel must empty at its source, oldest first. They may be gone already. The supervisor sets
-  // them, because the catalog has only the present definition.
+  // them, because the catalog stores only the current definition.
   std::vector<FormerQueue> former_queues = {};
 
-  // Null: it cannot run.
+  // Returns the link's settings, or null if it cannot run.
   const LinkSettings* settings() const {
     if (const auto* shovel = std::get_if<ShovelDefinition>(&definition)) return shovel;
     if (const auto* upstream = std::get_if<Upstream>(&definition)) return upstream;

@@ -1,4 +1,4 @@
-// Finds all links that the catalog asks for, in steps, and chooses a node for each. Equal catalogs give equal plans.
+// Finds all links that the catalog defines, in steps, and chooses a node for each. Equal catalogs give equal plans.
 #pragma once
 
 #include <functional>
@@ -16,15 +16,15 @@ namespace warren::shovel {
 class Planner {
  public:
   static constexpr std::size_t kLinksPerVhostMax = 20'000;
-  // Each link has a copy of its upstream. This limits the sum of their JSON texts.
+  // Each link keeps its own copy of its upstream's definition. This limits their total JSON size per vhost.
   static constexpr std::size_t kUpstreamBytesPerVhostMax = 16 << 20;
   static constexpr std::size_t kUpstreamsPerObjectMax = 100;
 
-  // `nodes` can run links. `cluster_id`: see Environment. Requires: the catalog outlives the planner.
+  // `nodes`: the nodes that can run links. `cluster_id`: see Environment. Requires: the catalog outlives the planner.
   Planner(const broker::Catalog& catalog, std::uint64_t cluster_id, std::vector<NodeId> nodes,
           std::function<void(Plan)> on_plan);
 
-  // Returns true when the pass is complete. Its work counts against all budgets of the thread.
+  // Does one step. Returns true when the pass is complete. The work counts against all budgets of the thread.
   bool step(const WorkBudget& work);
 
  private:
@@ -40,24 +40,24 @@ class Planner {
   std::vector<std::string> names_of(std::string_view component) const;
   void enter_vhost(VhostId id);
   void plan_shovel(const std::string& name);
-  // Null unless the end is in this cluster and has that queue.
+  // Returns the named queue if `end` refers to this cluster and the queue exists, otherwise null.
   const broker::QueueDefinition* local_queue(const Uri& end, std::string_view name) const;
   void plan_exchange(ExchangeId id);
   void plan_queue(QueueId id);
   void add_to_migration(const broker::QueueDefinition& queue, Migration& migration) const;
   void plan_migration(const Migration& planned);
-  // `object`: has the kind, name, version and preferred node.
+  // Plans the links of a federated exchange or queue. `object` supplies the kind, name, version and preferred node.
   void plan_federation(const Plan& object, const broker::EffectivePolicy* policy);
-  // `set`: the parameter that has `entry`; null: none. `chooser`: see restrict_sources().
+  // `set`: the upstream set that contains `entry`, or null. `chooser`: see restrict_sources().
   void plan_upstream(Plan plan, const JsonMap& entry, const broker::ParameterDefinition* set, std::string_view chooser);
-  // Keeps the node of the plan if that can run it.
+  // Assigns the plan to a node, keeping its preferred node if that node can run it.
   void place(Plan plan);
 
   const broker::Catalog& catalog_;
   const std::uint64_t cluster_id_;
   const std::vector<NodeId> nodes_;
   const std::function<void(Plan)> on_plan_;
-  std::vector<VhostId> vhosts_;  // not entered yet
+  std::vector<VhostId> vhosts_;  // the vhosts still to visit
 
   // The vhost that is being visited, and what is left of it.
   VhostId vhost_;
@@ -66,7 +66,7 @@ class Planner {
   std::size_t upstream_bytes_ = 0;
   std::vector<std::string> shovels_;
   std::vector<ExchangeId> exchanges_;
-  std::vector<QueueId> queues_;  // descending
+  std::vector<QueueId> queues_;  // in descending order
   std::vector<Migration> migrations_;
 };
 

@@ -1,4 +1,4 @@
-// The messages between a source and a destination: publishes them, acks them at the source, and repeats refused ones.
+// Moves messages from a source to a destination: publishes them, acks them at the source, and retries refused ones.
 #pragma once
 
 #include <cstdint>
@@ -15,25 +15,26 @@ struct Delivered {
   broker::MessageRef message;
   std::uint64_t tag = 0;
   bool redelivered = false;
-  std::string new_properties = {};       // encoded; empty: they stay as they are
-  std::uint64_t dropped_body_bytes = 0;  // not 0: the body was too long to keep, so the message is never published
+  std::string new_properties = {};  // encoded; empty if the properties stay unchanged
+  std::uint64_t dropped_body_bytes = 0;  // if not 0, the body was too long to keep, and the message is never published
 
   std::string_view properties() const { return new_properties.empty() ? message->properties() : new_properties; }
 };
 
-// Where messages are published. None stands for the message's own.
+// Where messages are published. An unset field is taken from the message.
 struct Address {
   std::optional<std::string> exchange = {};
   std::optional<std::string> key = {};
-  // A message that an exchange does not route is counted and dropped, as for any publisher. Otherwise it counts as
-  // refused. So it always does at the default exchange, where it means that the destination queue is missing.
+  // If set, a message that the exchange does not route is counted and dropped, as for any publisher. Otherwise it
+  // counts as refused. At the default exchange it is always refused, because the destination queue must be missing.
   bool drops_unroutable = false;
   bool carries_redelivered = false;  // see broker::session::kRedeliveredTicket
-  bool keeps_order = false;          // no message passes a refused one
+  bool keeps_order = false;  // no message may overtake a refused one
 };
 
-// A refused message stays unacked at the source, and is published again from here: each requeue would count towards a
-// delivery limit. After a nack all messages wait. One that is returned, or closes the channel, lets later ones pass.
+// A refused message stays unacked at the source and is republished from here, because each requeue would count toward a
+// delivery limit. After a nack, all messages wait. A message that is returned, or closes the channel, lets later ones
+// overtake it.
 class Relay {
  public:
   struct Confirmed {
@@ -50,14 +51,15 @@ class Relay {
   void add(Delivered delivered);
   // Acks a delivery without publishing it.
   void skip(std::uint64_t tag);
-  // An event of the destination's data channel.
+  // Handles an event on the destination's data channel.
   void on_event(const Received& event);
   // Publishes what the destination can take, and sends the acks. Returns the messages confirmed since the last call.
   Confirmed flush();
   // Drops all messages, because the source's channel closes. Requires: !has_unconfirmed().
   void reset_source();
 
-  // When a pause ends. The caller then calls begin_retry(), declares what the destination needs, and calls retry().
+  // When the current pause ends. The caller then calls begin_retry(), declares what the destination needs, and calls
+  // retry().
   Instant retry_at() const { return retry_at_; }
   void begin_retry();
   void retry();
@@ -68,7 +70,7 @@ class Relay {
   bool has_unconfirmed() const { return !sent_.empty(); }
   // All deliveries up to this tag are acked.
   std::uint64_t acked_tag() const { return acked_tag_; }
-  // Why messages wait; empty: none was refused.
+  // Why messages are waiting; empty if none was refused.
   const std::string& refusal() const { return refusal_.text; }
   bool is_nacked() const { return refusal_.is_nack; }
 
@@ -77,8 +79,8 @@ class Relay {
   struct Held : Delivered {
     Answer answer = Answer::none;
     bool is_returned = false;
-    bool is_sent_alone = false;  // it may be the cause of a refusal that names no message
-    bool is_acked = false;       // at the source
+    bool is_sent_alone = false;  // sent on its own, since it may have caused a refusal that names no message
+    bool is_acked = false;  // already acked at the source
   };
   struct Refusal {
     std::string text;
@@ -104,16 +106,16 @@ class Relay {
   const Now& now_;
   Address address_;
   Ring<Held> unsent_;
-  Ring<Held> sent_;    // with consecutive sequence numbers; the first one has no answer
-  Ring<Held> nacked_;  // only while is_paused_
+  Ring<Held> sent_;  // published messages, with consecutive sequence numbers; the first is unconfirmed
+  Ring<Held> nacked_;  // used only while is_paused_
   Ring<Held> parked_;
-  std::size_t bytes_ = 0;             // of these four
-  std::uint64_t first_sequence_ = 0;  // of sent_; 0: the channel is not in confirm mode
+  std::size_t bytes_ = 0;  // the total size of the messages in these four containers
+  std::uint64_t first_sequence_ = 0;  // the sequence number of sent_.front(); 0 unless the channel is in confirm mode
   std::size_t window_ = kWindowMax;   // limits sent_; grows from 1 after a pause
-  Confirmed confirmed_;               // since flush()
+  Confirmed confirmed_;  // confirmed since the last flush()
   std::uint64_t last_tag_ = 0;
   std::uint64_t acked_tag_ = 0;
-  bool is_ack_due_ = false;  // for all up to acked_tag_
+  bool is_ack_due_ = false;  // an ack for all tags up to acked_tag_ must be sent
   bool is_paused_ = false;
   bool is_retrying_ = false;  // between begin_retry() and retry()
   Instant pause_ms_ = kFirstPause_ms;

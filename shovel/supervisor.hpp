@@ -18,24 +18,24 @@ class Controller;
 
 namespace warren::shovel {
 
-// The node's own knowledge of the cluster, beside the catalog.
+// What the node knows about the cluster apart from the catalog.
 struct Conditions {
   bool is_serving = false;
   bool is_cut_off = false;          // a majority may run without this node, and take over its links
-  bool has_leader = false;          // so the catalog soon says whether they have
+  bool has_leader = false;  // there is a leader, so the catalog will soon show whether others took over
   std::vector<NodeId> absent = {};  // nodes that are marked down, but may still run links
-  Instant yields_within_ms = 0;     // after this time such a node has noticed that it is cut off
-  NodeId stopped_peer = {};         // the other one of two nodes, if no leader can commit its end
+  Instant yields_within_ms = 0;  // the time within which such a node notices that it is cut off
+  NodeId stopped_peer = {};  // the other node of a two-node cluster, if it stopped and no leader can commit that
 
   friend bool operator==(const Conditions&, const Conditions&) = default;
 };
 Conditions conditions_of(const cluster::Controller& controller, bool is_serving, Instant now);
 
-// A link does not run beside its successor. A node stops its links as soon as it is cut off, and the other nodes start
-// none until a node that they have marked down has had the time to notice.
+// Ensures that a link never runs on two nodes at once. A node stops its links as soon as it is cut off, and the other
+// nodes start none until a node that they have marked down has had time to notice.
 class Supervisor {
  public:
-  // While there are links, tick() must get the present conditions this often.
+  // While there are links, tick() must be called with the current conditions at least this often.
   static constexpr Instant kConditionsEach_ms = 100;
 
   Supervisor(NodeId self, Environment environment) : self_(self), environment_(std::move(environment)) {}
@@ -45,29 +45,30 @@ class Supervisor {
   Instant deadline() const;
   void on_bytes(SocketId socket, std::string_view bytes, const Now& now);
   void on_written(SocketId socket, ByteBuffer buffer, const Now& now);
-  // `reason`: not empty.
+  // Reports that a socket has closed. `reason` must not be empty.
   void on_closed(SocketId socket, std::string reason, const Now& now);
-  // Has no effect unless the link runs here.
+  // Restarts the link if it runs on this node.
   void restart(const LinkKey& key, const Now& now);
-  // The driver empties it after each of these calls.
+  // The pending effects. The driver empties them after each of the calls above.
   Effects& effects() { return environment_.effects; }
 
-  // Plans without the usual pause. Once passes() has reached the result, the links are those of the present catalog.
+  // Starts a planning pass without the usual pause. Once passes() reaches the returned number, the links match the
+  // current catalog.
   std::uint64_t plan_soon();
   std::uint64_t passes() const { return passes_; }
   bool has_links() const { return !entries_.empty() || !cleanups_.empty(); }
-  // Visits the links of the whole cluster behind `cursor`, and advances it. Returns false if the budget ends before
-  // they do. `link`: null unless it runs here.
+  // Visits the cluster's links after `cursor`, and advances the cursor. Returns false if the budget runs out first.
+  // `link` is null unless the link runs on this node.
   using Visitor = std::function<void(const LinkStatus& status, const Link* link, const Plan& latest)>;
   bool visit(LinkKey& cursor, const WorkBudget& work, const Visitor& visitor) const;
 
  private:
   struct Entry {
-    Plan plan;                 // the latest
-    std::uint64_t pass = 0;    // that has seen it last
-    std::uint32_t number = 0;  // of its link here, which may be stopping; 0: none
+    Plan plan;  // the latest plan
+    std::uint64_t pass = 0;  // the last pass that produced this plan
+    std::uint32_t number = 0;  // the number of the local link, which may be stopping; 0 if there is none
     WallSeconds planned_at = 0;
-    bool is_removed = false;  // only until that link has stopped
+    bool is_removed = false;  // the entry remains only until that link has stopped
     // The last plan that had an own_queue. A definition that cannot run for a while keeps that queue.
     std::optional<Plan> with_queue;
     std::vector<Plan> with_former_queues;  // earlier values of with_queue, whose queues the link must empty
@@ -75,12 +76,12 @@ class Supervisor {
   // The deletion of a queue that no definition needs any more.
   struct Cleanup {
     Plan plan;
-    int attempts = 0;  // that have failed
+    int attempts = 0;  // the number of failed attempts
   };
   struct Running {
     std::unique_ptr<Link> link;
-    Instant due_at = kNever;         // its place in timers_; not after its deadline
-    std::optional<Cleanup> cleanup;  // none: the link is that of an entry
+    Instant due_at = kNever;  // the link's key in timers_; never later than its deadline
+    std::optional<Cleanup> cleanup;  // nullopt if the link belongs to an entry
   };
 
   bool needs_pass() const { return needs_pass_ || planned_version_ != environment_.catalog.version(); }
@@ -94,11 +95,11 @@ class Supervisor {
   bool must_yield(const Plan& plan) const { return has_yielded_ && plan.bound_to != self_; }
   // Starts or stops the link of the entry as needed.
   void reconcile(Entry& entry);
-  // Requires: the next plan of the entry has settings.
+  // Updates the entry's own and former queues for its next plan. Requires: that plan has settings.
   void track_queues(Entry& entry, Plan& next);
   void track_former_queues(Entry& entry, Plan& next);
   void report_abandoned_queue(const Entry& entry, const Plan& former);
-  // The entry's queues are not needed any more.
+  // Schedules the deletion of the entry's queues, which are no longer needed.
   void release_queues(Entry& entry);
   void release_queue(const Entry& entry, Plan former);
   Instant next_cleanup_at() const;
@@ -113,19 +114,19 @@ class Supervisor {
   const NodeId self_;
   Environment environment_;
   Conditions conditions_;
-  bool has_yielded_ = false;                  // from being cut off until there is a leader again
-  std::optional<Instant> starts_held_until_;  // no link starts, because its former node may still run it
+  bool has_yielded_ = false;  // set from being cut off until there is a leader again
+  std::optional<Instant> starts_held_until_;  // no link starts until then, because its former node may still run it
   std::multimap<Instant, Cleanup> cleanups_;  // by the time of their next attempt
   std::size_t running_cleanups_ = 0;
   std::map<LinkKey, Entry> entries_;
   std::map<std::uint32_t, Running> running_;
   std::set<std::pair<Instant, std::uint32_t>> timers_;
   std::uint32_t last_number_ = 0;
-  std::optional<Planner> planner_;          // during a pass
-  broker::CatalogVersion planned_version_;  // at the start of the last one
+  std::optional<Planner> planner_;  // set during a pass
+  broker::CatalogVersion planned_version_;  // the catalog version at the start of the last pass
   bool needs_pass_ = true;
-  std::uint64_t passes_ = 0;        // complete ones
-  std::uint64_t awaited_pass_ = 0;  // no pause precedes the passes up to this one
+  std::uint64_t passes_ = 0;  // the number of completed passes
+  std::uint64_t awaited_pass_ = 0;  // passes up to this one start without a pause
   std::int64_t pass_units_ = 0;
   Instant next_pass_at_ = 0;
 };

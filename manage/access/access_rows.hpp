@@ -14,7 +14,7 @@ ColumnSpecs user_column_specs();
 ColumnSpecs vhost_column_specs();
 JsonMap user_cells(const broker::UserDefinition& user, const ColumnNames& columns);
 JsonMap vhost_cells(const broker::Catalog& catalog, const broker::VhostDefinition& vhost, const ColumnNames& columns);
-// Empty if the vhost does not exist.
+// Returns the permissions in the vhost, or an empty list if the vhost does not exist.
 JsonList permission_rows(const broker::Catalog& catalog, std::string_view vhost);
 JsonList user_permission_rows(const broker::Catalog& catalog, std::string_view user);
 JsonList topic_permission_rows(const broker::Catalog& catalog, std::string_view vhost);
@@ -22,9 +22,9 @@ JsonList user_topic_permission_rows(const broker::Catalog& catalog, std::string_
 // The limits that are set, by names such as "max-queues".
 JsonMap limits_map(const broker::VhostLimits& limits);
 JsonMap limits_map(const broker::UserLimits& limits);
-// Only vhosts with limits; the limits are JSON text.
+// Returns a row for each vhost that has limits. The limits are JSON text.
 JsonList vhost_limit_rows(const broker::Catalog& catalog);
-// Only users with limits; the limits are JSON text.
+// Returns a row for each user that has limits. The limits are JSON text.
 JsonList user_limit_rows(const broker::Catalog& catalog);
 
 }  // namespace warren::manage

@@ -1,4 +1,4 @@
-// The rules of doctor for clients that have reached their share of a node's memory.
+// Doctor rules for clients that have reached their share of a node's memory.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,7 @@
 
 namespace warren::manage {
 
-// Reports a connection whose consumers get no messages because it has too many unacked ones.
+// Reports a connection whose consumers receive nothing because it holds too many unacked messages.
 void find_session_problems(const SessionListing& listing, ProblemList& problems);
 
 // Reports the vhosts whose channels and consumers on one shard are near `bytes_max`.

@@ -16,7 +16,7 @@ struct SessionListing {
   const broker::Catalog& catalog;
   const broker::session::Session& session;
   SampleRanges samples = {};
-  std::int64_t consumer_timeout_ms = 0;  // of the node; 0: none
+  std::int64_t consumer_timeout_ms = 0;  // the node's consumer_timeout; 0 if disabled
   bool has_alarm = false;                // the next publish blocks the connection
   broker::StatsInterval now = 0;
   Instant now_ms = 0;
@@ -41,22 +41,22 @@ struct UnackedListing {
   const broker::session::Session& session;
   const broker::session::Channel& channel;
   const broker::session::UnackedDelivery& delivery;
-  Instant age_ms = 0;  // since the delivery; not negative
+  Instant age_ms = 0;  // time since the delivery; never negative
 };
 
-// A listing of unacked messages has only this many, the oldest first.
+// The maximum number of rows in a listing of unacked messages. The oldest messages are listed first.
 inline constexpr std::size_t kUnackedRowsMax = 100;
-// Sorts such rows, and removes the younger ones.
+// Sorts rows of unacked messages by age, and keeps the kUnackedRowsMax oldest.
 void keep_oldest_unacked(Rows& rows);
 
-// Identifies a consumer in the cluster. It is the sort key of its row.
+// Returns a cluster-wide identifier of a consumer, which is also the sort key of its row.
 std::string consumer_key(const SessionRef& session, ChannelNumber channel, broker::ConsumerId consumer);
 
-// Publishes and acks of a transaction that wait for tx.commit.
+// Count the publishes and acks of a transaction that wait for tx.commit.
 std::size_t uncommitted_publishes(const broker::session::Channel& channel);
 std::size_t uncommitted_acks(const broker::session::Channel& channel);
 
-// The tables of session_columns.cpp, and their names and fields.
+// The column tables of session_columns.cpp, and their column specs.
 std::span<const Column<SessionListing>> connection_columns();
 std::span<const Column<ChannelListing>> channel_columns();
 std::span<const Column<ConsumerListing>> consumer_columns();
@@ -66,22 +66,23 @@ ColumnSpecs channel_column_specs();
 ColumnSpecs consumer_column_specs();
 ColumnSpecs unacked_column_specs();
 
-// Names a connection for people, in quotes: the name that its client has given it, if any, and its addresses.
+// Returns a quoted, human-readable label for a connection: its client-provided name, if any, and its addresses.
 std::string connection_label(const SessionListing& listing);
 
 // Returns the connection's name, followed by the channel's number in parentheses.
 std::string name_of_channel(const broker::session::SessionState& session, ChannelNumber channel);
-// Whether the session counts as a connection: it is a client's, and its handshake has opened a vhost.
+// Whether the session is listed as a connection: it belongs to a client and has opened a vhost.
 bool is_listed(const broker::session::SessionState& session);
 // Whether the query includes this session.
 bool matches_query(const ShardQuery& query, const broker::session::SessionState& session);
 
-// Lists one session after the other. A session may have more channels or consumers than one step can list.
+// Builds the rows of one session at a time. A session with many channels or consumers takes several steps.
 class SessionRows {
  public:
-  // Whether the last add_rows() has left rows of its session. Otherwise the next one starts a session.
+  // Whether the last add_rows() stopped within its session. If not, the next call starts a new session.
   bool is_midway() const { return !unlisted_.empty(); }
-  // Adds rows of the session until the work is spent. Requires: the query is of one of these four kinds.
+  // Adds rows of the session until the work budget is spent. Requires: the query is for connections, channels,
+  // consumers or unacked messages.
   void add_rows(const ShardQuery& query, const SessionListing& listing, const WorkBudget& work, Rows& rows);
 
  private:

@@ -1,4 +1,4 @@
-// The node's settings that restrict or complete what operators define.
+// Node settings that restrict the definitions made by operators, or supply defaults for them.
 #pragma once
 
 #include <cstddef>
@@ -22,7 +22,7 @@ struct PasswordRule {
   std::size_t min_length = 5;  // in bytes
   std::string pattern = {};    // a valid regular expression
 
-  // Returns why the password is refused; none: it is accepted.
+  // Returns why the password is rejected, or nullopt if it is accepted.
   std::optional<std::string> check(std::string_view password) const;
 };
 
@@ -37,11 +37,11 @@ struct VhostDefaults {
     broker::PolicyDefinition policy = {};
   };
 
-  // Both by the name in the settings. The first limits that match apply, and all operator policies that do.
+  // Both maps are keyed by the name in the settings. The first matching limits and all matching policies apply.
   std::map<std::string, Limits, std::less<>> limits = {};
   std::map<std::string, Policy, std::less<>> policies = {};
 
-  // The commands that follow the creation of the vhost.
+  // Returns the commands that apply the defaults to a newly created vhost.
   std::vector<broker::Command> commands_for(const std::string& vhost) const;
 };
 
@@ -51,11 +51,11 @@ struct AdminRules {
   // management.restrictions.*: changes that the routes of the HTTP API refuse, also to administrators.
   bool locks_operator_policies = false;
   bool locks_members = false;
-  access::LoginRules logins = {};  // a copy of those for clients, for the operations that try a login
-  Platform platform = {};          // for the remedies of doctor
+  access::LoginRules logins = {};  // a copy of the rules for clients, for operations that test authentication
+  Platform platform = {};  // for doctor's suggested fixes
 };
 
-// The rules of a node without such settings.
+// The rules of a node that configures none of these settings.
 inline const AdminRules kNoAdminRules;
 
 }  // namespace warren::manage

@@ -1,5 +1,5 @@
-// A short AMQP connection from the node to itself, for an operation on queues, exchanges or messages. So the operation
-// has the checks, effects and errors that a client of its user would get. A state machine without I/O.
+// A short-lived AMQP connection from the node to itself, for an operation on queues, exchanges or messages. The
+// operation thus gets the same checks, effects and errors as a client with the same user. A state machine without I/O.
 #pragma once
 
 #include <cstdint>
@@ -15,12 +15,12 @@
 
 namespace warren::manage {
 
-// A method of the broker, perhaps with a message.
+// A method received from the broker, with its message if it carries one.
 struct AmqpReply {
   amqp::MethodId id;
   std::string arguments;            // decode with amqp::decode()
-  broker::MessageRef message = {};  // its body may be cut
-  std::uint64_t body_bytes = 0;     // before that
+  broker::MessageRef message = {};  // the body may be truncated
+  std::uint64_t body_bytes = 0;  // the body size before truncation
 };
 
 // Why the broker closed the channel or the connection.
@@ -29,22 +29,23 @@ using AmqpFailure = shovel::Failure;
 // Returns the failure of a task that has not finished within AmqpTask::timeout_ms.
 AmqpFailure task_timed_out();
 
-// Methods on one channel, in steps: the next step is sent when the broker has replied to the last one.
+// A sequence of steps, each of which sends methods on one channel. A step is sent once the broker has replied to the
+// previous one.
 class AmqpTask {
  public:
-  // Begins a step that ends after this number of replies. A returned message is no reply, and the confirms of all
-  // publishes of the step count as one.
+  // Begins a step that ends after `replies` replies. A returned message does not count as a reply, and the confirms of
+  // all publishes in the step count as one.
   AmqpTask& step(std::size_t replies = 1) {
     steps_.push_back({{}, replies});
     return *this;
   }
-  // Sends the step this many times in all, unless the queue is empty or the replies have kKeptBytesMax
-  // before. Requires: a step with one basic.get, and times > 0.
+  // Sends the current step up to `times` times, stopping early if the queue is empty or the replies reach
+  // kKeptBytesMax. Requires: the step consists of one basic.get, and times > 0.
   AmqpTask& repeat(std::size_t times) {
     steps_.back().times = times;
     return *this;
   }
-  // Requires: a step.
+  // Adds a method to the current step. Requires: step() has been called.
   template <class M>
   AmqpTask& send(const M& method) {
     ByteBuffer frame;
@@ -52,13 +53,13 @@ class AmqpTask {
     steps_.back().frames += frame.view();
     return *this;
   }
-  // Requires: a step, after one with confirm.select.
+  // Adds a publish to the current step. Requires: an earlier step contains confirm.select.
   AmqpTask& publish(const amqp::BasicPublish& method, std::string_view properties, std::string_view body);
 
   struct Step {
     std::string frames;
     std::size_t replies = 1;
-    std::size_t times = 1;  // left
+    std::size_t times = 1;  // remaining repetitions
     std::size_t publishes = 0;
   };
   std::vector<Step>& steps() { return steps_; }
@@ -66,29 +67,30 @@ class AmqpTask {
   static constexpr ChannelNumber kChannel = shovel::kDataChannel;
   static constexpr std::size_t kKeptBytesMax = 64 << 20;
 
-  NodeId queue_owner;                     // of the queues that it declares; none: their locator decides
+  NodeId queue_owner;  // the owner of queues that the task declares; if unset, their locator decides
   bool is_health_check = false;           // see broker::session::SessionState::is_user
-  std::size_t body_bytes_max = SIZE_MAX;  // that a reply keeps
-  bool is_migration = false;              // it publishes like broker::session::LinkRole::migration
-  // For all steps. They wait for a silent node like the requests of any client, and that can take longer.
+  std::size_t body_bytes_max = SIZE_MAX;  // message bodies in replies are truncated to this size
+  bool is_migration = false;  // the task publishes like broker::session::LinkRole::migration
+  // The time limit for all steps together. Like any client request, a step can wait longer than this for an
+  // unresponsive node.
   std::int64_t timeout_ms = 30'000;
 
  private:
   std::vector<Step> steps_;
 };
 
-// All replies in order, also returned messages.
+// All replies in order, including returned messages.
 using AmqpReplies = std::vector<AmqpReply>;
 using AmqpTaskResult = Result<AmqpReplies, AmqpFailure>;
 
 class AmqpTaskRunner {
  public:
-  // The driver gives the connection its user.
+  // The task does not authenticate: the driver assigns the user to the connection.
   AmqpTaskRunner(AmqpTask task, std::string_view vhost);
 
-  // Takes the input of the socket, and has its output.
+  // The AMQP client, which consumes the socket's input and produces its output.
   shovel::Client& client() { return client_; }
-  // Then the socket can be closed.
+  // Whether the task has ended, so that the socket can be closed.
   bool finished() const { return client_.failure() != nullptr; }
   // Requires: finished().
   AmqpTaskResult take_result();
@@ -99,14 +101,14 @@ class AmqpTaskRunner {
   void on_confirm(std::uint64_t tag, bool is_multiple);
 
   AmqpTask task_;
-  const Now now_ = {};  // the driver limits the time of the whole task
+  const Now now_ = {};  // never advances: the driver enforces the task's time limit
   shovel::Client client_;
   std::size_t next_step_ = 0;
   std::size_t awaited_ = 0;  // replies that the current step still needs
   std::uint64_t published_ = 0;
-  std::set<std::uint64_t> unconfirmed_;  // the numbers of publishes
+  std::set<std::uint64_t> unconfirmed_;  // sequence numbers of unconfirmed publishes
   AmqpReplies replies_;
-  std::size_t kept_bytes_ = 0;  // of their messages
+  std::size_t kept_bytes_ = 0;  // total size of the messages in the replies
 };
 
 }  // namespace warren::manage

@@ -1,4 +1,4 @@
-// Gives the values of a request the types that the row of its operation declares.
+// Converts the values of a request to the parameter types that its operation declares.
 #pragma once
 
 #include <string_view>
@@ -13,7 +13,7 @@ struct Parameter {
   std::string_view name;
   ValueType type = ValueType::text;
   bool is_required = false;
-  std::string_view api_name = {};  // in the HTTP API, if it differs
+  std::string_view api_name = {};  // the name in the HTTP API, if it differs
   AcceptedValues accepted = {};
 };
 
@@ -26,7 +26,7 @@ Result<JsonValue, AdminError> typed_value(const Parameter& parameter, const Json
 // Converts the words of a command line. Requires: check_arguments() accepts them.
 Result<JsonMap, AdminError> typed_words(const Operation& operation, const JsonMap& words);
 
-// The parts of a text such as "a, b", without empty ones.
+// Splits a comma-separated string such as "a, b", dropping empty parts.
 JsonList split_list(std::string_view text);
 
 }  // namespace warren::manage

@@ -13,32 +13,32 @@
 
 namespace warren::manage {
 
-// Objects that are created meanwhile are left out, and so are those that are deleted before their visit.
+// A scan in progress. It skips objects that are created after its start or deleted before their visit.
 struct CatalogScan {
   template <class Object>
   using Visit = std::function<void(CatalogScan& self, const Object& object, const AdminContext& context)>;
 
-  // Not visited yet. The last one comes first, and queues come before exchanges.
+  // The objects still to visit, taken from the back. Queues are visited before exchanges.
   std::vector<QueueId> queues = {};
   std::vector<ExchangeId> exchanges = {};
   Visit<broker::QueueDefinition> on_queue = {};
   Visit<broker::Exchange> on_exchange = {};
-  // Follows the last visit, and may take the rows; null: they are the result.
+  // Called after the last visit, and may take the rows. If null, the rows are the result.
   std::function<RequestStep(Rows& rows, const AdminContext& context)> finish = {};
   Rows rows = {};
   // For visits that list bindings: the object is visited again while the cursor is midway.
   BindingCursor bindings = {};
-  WorkBudget work = {};  // of the current step
+  WorkBudget work = {};  // the budget of the current step
 };
 
-// The objects of a vhost; if the name is empty, of all vhosts.
+// Return the objects of a vhost, or of all vhosts if `vhost` is empty.
 std::vector<QueueId> queues_in(const broker::Catalog& catalog, std::string_view vhost);
 std::vector<ExchangeId> exchanges_in(const broker::Catalog& catalog, std::string_view vhost);
 
 // Selects queues by the arguments "vhost_pattern" and "queue_pattern". An absent one matches every name.
 class QueuePatterns {
  public:
-  // Requires: check_patterns() accepts both.
+  // Requires: check_patterns() accepts both patterns.
   explicit QueuePatterns(const JsonMap& arguments);
   bool operator()(const broker::Catalog& catalog, const broker::QueueDefinition& queue) const;
 
@@ -50,18 +50,18 @@ class QueuePatterns {
 // Does the first step of the scan, and returns the next step of the request.
 RequestStep run_scan(CatalogScan scan, const AdminContext& context);
 
-// Lists the bindings of a vhost, or of all, with that of every queue to the default exchange.
+// Lists the bindings of a vhost, or of all vhosts, including each queue's binding to the default exchange.
 CatalogScan binding_scan(const broker::Catalog& catalog, std::string_view vhost, const ColumnNames& columns);
 
 // Returns the rows of one user or vhost.
 template <class Object>
 using RowsOf = std::function<JsonList(const broker::Catalog& catalog, const Object& object)>;
 
-// Both list the rows of all objects, by name. Those that are created or deleted meanwhile may be left out.
+// List the rows of all users or all vhosts, sorted by name. Objects created or deleted meanwhile may be left out.
 RequestStep list_by_user(const AdminContext& context, RowsOf<broker::UserDefinition> rows_of);
 RequestStep list_by_vhost(const AdminContext& context, RowsOf<broker::VhostDefinition> rows_of);
-// Lists the rows of the vhost that the arguments name, if it exists. With the flag "global", those of all vhosts, with
-// a cell "vhost".
+// Lists the rows of the vhost named in the arguments, if it exists. With the flag "global", lists the rows of all
+// vhosts and adds a "vhost" cell.
 RequestStep list_in_vhosts(const JsonMap& arguments, const AdminContext& context,
                            RowsOf<broker::VhostDefinition> rows_of);
 

@@ -12,15 +12,15 @@ namespace warren::manage {
 // object that exists during all steps is read exactly once, whatever else changes meanwhile.
 class CatalogSlices {
  public:
-  // `objects`: about how many there are. `per_slice`: how many one step may read.
+  // `objects`: the approximate number of objects. `per_slice`: how many of them one step may read.
   CatalogSlices(std::size_t objects, std::size_t per_slice) : count_(objects / per_slice + 1) {}
 
-  // Whether the current slice has the object. Its address decides, because that does not change.
+  // Whether the object belongs to the current slice. Objects are assigned by address, which never changes.
   template <class Object>
   bool contains(const Object& object) const {
     return count_ == 1 || broker::hash_number(reinterpret_cast<std::uintptr_t>(&object)) % count_ == current_;
   }
-  // Continues with the next slice. False: there is none.
+  // Moves to the next slice. Returns false after the last one.
   bool advance() { return ++current_ < count_; }
 
  private:

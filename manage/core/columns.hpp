@@ -25,10 +25,10 @@ namespace warren::manage {
 
 using ColumnNames = std::vector<std::string>;
 
-// A cell that is a list of texts. They must outlive the call that computes the cell.
+// A cell that is a list of strings. The strings must outlive the call that computes the cell.
 using TextList = std::vector<std::string_view>;
 
-// Converts what the function of a column returns. An empty optional becomes null.
+// Converts the result of a column's function to JSON. An empty optional becomes null.
 template <class Cell>
 JsonValue json_of_cell(Cell cell) {
   if constexpr (requires { cell.has_value(); })
@@ -39,7 +39,7 @@ JsonValue json_of_cell(Cell cell) {
     return JsonValue(std::move(cell));
 }
 
-// The type of the field that shows such a cell. None: a JsonValue or a JsonList does not show it.
+// Returns the API field type for the C++ type `Cell`, or nullopt for JsonValue and JsonList, which do not reveal it.
 template <class Cell>
 constexpr std::optional<FieldType> field_type_of() {
   if constexpr (requires(Cell cell) { cell.has_value(); })
@@ -72,7 +72,7 @@ class CellValue {
   JsonValue operator()(const Listing& listing) const {
     return std::visit([&listing](auto get) { return json_of_cell(get(listing)); }, get_);
   }
-  // None: the return type does not show it.
+  // The field's type, or nullopt if the function's return type does not reveal it.
   constexpr std::optional<FieldType> type() const { return type_; }
 
  private:
@@ -85,7 +85,7 @@ class CellValue {
   std::optional<FieldType> type_;
 };
 
-// A row of a table of columns. The order of the rows is that of the help, and of the fields in the HTTP API.
+// One row of a column table. The row order determines the order in the help and of the fields in the HTTP API.
 template <class Listing>
 struct Column {
   using Object = Listing;
@@ -95,7 +95,7 @@ struct Column {
   CellValue<Listing> value;
 };
 
-// A column that only handlers ask shards for. Neither a command nor the HTTP API offers it.
+// Marks a column that only handlers request from shards. Neither commands nor the HTTP API expose it.
 constexpr ColumnSpec internal_column(std::string_view name) { return api_only(command_only(name)); }
 
 // Returns the first row of the table with this name; null if there is none.
@@ -106,7 +106,7 @@ const std::ranges::range_value_t<Table>* find_column(const Table& table, std::st
   return nullptr;
 }
 
-// The requested cells in their order. Unknown names give empty cells. Counts against the work budgets of the thread.
+// Returns the requested cells in order. Unknown names give empty cells. Counts against the thread's work budgets.
 template <class Table>
 JsonMap select_columns(const Table& table, const ColumnNames& wanted,
                        const typename std::ranges::range_value_t<Table>::Object& listing) {
@@ -138,7 +138,7 @@ ColumnSpecs column_specs(std::index_sequence<kRow...>) {
 }
 
 // Returns the names and fields of a table, for Operation::columns. They are valid until the process ends. Requires: the
-// table is a constexpr array, because the rows of operations call this before main().
+// table is a constexpr array, because the operation table calls this before main().
 template <const auto& kTable>
 ColumnSpecs column_specs() {
   return column_specs<kTable>(std::make_index_sequence<std::size(kTable)>());
@@ -147,12 +147,12 @@ ColumnSpecs column_specs() {
 // Converts an AMQP table to JSON; timestamps become numbers and byte arrays text.
 JsonMap value_of(const amqp::Table& table);
 
-// "<node.a.b.0>", for columns named "pid". Opaque; equal for the same object.
+// Returns "<node.a.b.0>" for columns named "pid". The value is opaque, and stable for a given object.
 std::string opaque_pid(std::string_view node, std::uint64_t a, std::uint64_t b);
 // The pid of a connection, which stays the same when its session moves to another shard.
 inline std::string session_pid(std::string_view node, SessionId session) { return opaque_pid(node, 0, session.value); }
 
-// "(unknown)" for a node that is no longer a member.
+// Returns the node's name, or "(unknown)" if it is no longer a member.
 std::string_view node_name(const broker::Catalog& catalog, NodeId node);
 std::string_view vhost_name(const broker::Catalog& catalog, VhostId vhost);
 

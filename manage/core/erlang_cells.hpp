@@ -17,7 +17,7 @@ inline constexpr std::string_view kErlangNodeCounters[] = {
     "mnesia_ram_tx_count",    "msg_store_read_count",   "msg_store_write_count",
     "queue_index_read_count", "queue_index_write_count"};
 
-// Adds these counters and the other such fields of a node.
+// Adds the Erlang-specific counters and fields to a node's object.
 void add_erlang_cells(JsonMap& node);
 // The field `garbage_collection` of a queue, a connection or a channel.
 JsonMap garbage_collection_cell();

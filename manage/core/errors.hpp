@@ -12,15 +12,15 @@
 
 namespace warren::manage {
 
-// The operation needs a running broker, or a stopped one.
+// The errors of operations that need a running broker or a stopped one.
 AdminError app_must_run();
 AdminError app_must_stop();
 // The cluster has not answered in time: the outcome is unknown.
 AdminError timed_out();
 
-// Converts an error of a change of members. The details of `would_lose` are maps of "vhost" and "name".
+// Converts the error of a membership change. The details of `would_lose` are maps with "vhost" and "name".
 AdminError admin_error(const cluster::MembershipFailure& error);
-// Sets "messages" of the queues that are among the rows. Requires: both have "vhost" and "name".
+// Copies "messages" from `rows` to the matching elements of `queues`. Requires: both contain "vhost" and "name".
 void add_message_counts(JsonList& queues, const Rows& rows);
 
 // Converts an error of the catalog.
@@ -29,16 +29,17 @@ AdminError admin_error(const broker::ClientError& error);
 AdminError admin_error(const registry::Error& error);
 
 AdminError invalid_argument(std::string message);
-// A request cannot be passed on to `node`.
+// The error for a request that cannot be forwarded to `node`.
 AdminError not_forwarded(std::string_view node, std::string_view why);
-// A request cannot be passed on because `node` does not accept requests yet. The details are {"starting": true}.
+// The error for a request that cannot be forwarded because `node` does not accept requests yet. The details are
+// {"starting": true}.
 AdminError not_forwarded_while_starting(std::string_view node);
 // Returns whether the error was made by not_forwarded_while_starting(), on this node or another.
 bool is_target_starting(const AdminError& error);
-// The user lacks a permission for the queue or exchange with this name.
+// The error for a user who lacks a permission on the named queue or exchange.
 AdminError access_refused(std::string_view name, std::string_view user);
 AdminError no_such_user(std::string_view user);
-// The pattern is not a valid regular expression.
+// The error for an invalid regular expression.
 AdminError invalid_pattern(std::string_view pattern, std::string_view why);
 AdminError no_such_vhost(std::string_view vhost);
 

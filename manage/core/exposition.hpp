@@ -1,4 +1,4 @@
-// Writes the values of a scrape in the text format of Prometheus, version 0.0.4.
+// Writes the values of a scrape in the Prometheus text format, version 0.0.4.
 #pragma once
 
 #include <cstddef>
@@ -29,8 +29,8 @@ class Exposition {
   void write_line(std::string_view labels, double value, std::string& out) const;
 
   MetricSamples samples_;
-  std::string name_;        // of the metric in progress
-  std::size_t metric_ = 0;  // the next one
+  std::string name_;  // the name of the metric being written
+  std::size_t metric_ = 0;  // the index of the next metric
   bool is_started_ = false;
   std::size_t page_ = 0;
   std::size_t object_ = 0;

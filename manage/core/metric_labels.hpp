@@ -1,4 +1,4 @@
-// The labels of metrics in the text format of Prometheus.
+// Metric labels in the Prometheus text format.
 #pragma once
 
 #include <string>
@@ -11,7 +11,7 @@ namespace warren::manage {
 inline constexpr std::string_view kProtocolLabel = R"(protocol="amqp091")";
 inline constexpr std::string_view kClassicQueue = "rabbit_classic_queue";
 
-// Appends labels to a text: name="value",name="value".
+// Appends labels to a string: name="value",name="value".
 class LabelWriter {
  public:
   explicit LabelWriter(std::string& out) : out_(out) {}
@@ -24,7 +24,7 @@ class LabelWriter {
   bool is_first_ = true;
 };
 
-// A node has no labels: Prometheus adds them.
+// Node metrics need no labels, because Prometheus adds the instance label.
 inline void write_labels(const NodeStats&, std::string&) {}
 inline void write_labels(const RegistryStats&, std::string&) {}
 void write_labels(const QueueListing& queue, std::string& out);

@@ -1,4 +1,4 @@
-// The objects that have metrics. Queues, connections and channels are described as for listings.
+// The objects for which metrics are reported. Queues, connections and channels reuse the structs of their listings.
 #pragma once
 
 #include <array>
@@ -23,14 +23,14 @@ struct LinkStatus;
 
 namespace warren::manage {
 
-// The counters of all clients and queues that are or were here.
+// Counters summed over all current and former clients and queues of a shard or node.
 struct TrafficCounts {
   broker::MessageCounts messages;
   broker::SocketCounts sockets;
   broker::ChurnCounts churn;
   broker::MessageSizes sizes;
   broker::QueueHostCounts queues;
-  std::uint64_t divergent_messages = 0;  // that are not republished yet
+  std::uint64_t divergent_messages = 0;  // divergent messages that have not been republished yet
   broker::RemovalCounts removals = {};
   DamageCounts damage = {};
 
@@ -41,10 +41,10 @@ struct TrafficCounts {
 struct PeerStats {
   std::string name;
   bool is_reachable = false;  // this node receives its heartbeats
-  bool is_stalled = false;    // it is reachable, but does not process what this node sends
+  bool is_stalled = false;  // the peer is reachable, but does not process what this node sends
 };
 
-// The service registry. The last three count the clients of this node, the rest the whole cluster.
+// Service registry statistics. The last three fields count this node's clients; the others cover the whole cluster.
 struct RegistryStats {
   std::uint64_t services = 0;
   std::uint64_t instances = 0;
@@ -63,20 +63,20 @@ struct NodeStats {
   raft::Status controller;
   std::vector<PeerStats> peers;
   TrafficCounts traffic;
-  std::string_view endpoint = {};       // "aggregated", "per-object" or "detailed": the registry that is asked
-  std::size_t queues_without_node = 0;  // whose owner is no member
-  std::size_t suspended_queues = 0;     // by --suspend-queue
-  std::optional<RegistryStats> service_registry = {};  // none: it is off
+  std::string_view endpoint = {};  // the metric registry being scraped: "aggregated", "per-object" or "detailed"
+  std::size_t queues_without_node = 0;  // queues whose owner is no longer a member
+  std::size_t suspended_queues = 0;  // queues suspended with --suspend-queue
+  std::optional<RegistryStats> service_registry = {};  // nullopt if the registry is disabled
   bool has_stale_definitions = false;                  // the node withholds confirms
   std::uint64_t alarms_raised = 0;
 };
-// Messages to clients, by the type of their queue.
+// Counters of messages delivered to clients, for one queue type.
 struct QueueTypeStats {
   const broker::MessageCounts& messages;
   std::string_view type;
 };
 struct DeadLetterStats {
-  const std::array<std::uint64_t, 4>& dead;  // by DeathReason
+  const std::array<std::uint64_t, 4>& dead;  // indexed by DeathReason
   std::uint64_t confirmed = 0;
   std::string_view strategy;
 };
@@ -89,9 +89,9 @@ struct RemovalStats {
 struct CertificateStats {
   std::string_view protocol;
   std::string_view file;
-  std::int64_t expires_at_s = 0;  // Unix time at which the first of them expires
+  std::int64_t expires_at_s = 0;  // Unix time at which the earliest certificate expires
 };
-// A queue with members, of which this node has a copy.
+// A queue with members (a quorum queue or stream) that has a replica on this node.
 struct MemberStats {
   const broker::Catalog& catalog;
   const broker::QueueDefinition& definition;

@@ -19,8 +19,8 @@ namespace warren::manage {
 struct SamplePage {
   static constexpr std::size_t kObjectsMax = 1000;
 
-  std::string labels;                     // of all objects
-  std::vector<std::uint32_t> label_ends;  // by object
+  std::string labels;  // the labels of all objects, concatenated
+  std::vector<std::uint32_t> label_ends;  // for each object, where its labels end in `labels`
   std::vector<double> values;             // by object, then by metric
 
   std::string_view labels_of(std::size_t object) const {
@@ -29,14 +29,14 @@ struct SamplePage {
   }
 };
 
-// One value for all objects of a kind: their sum, or the extreme that the labels of the metric name.
+// One value for all objects of a kind: their sum, minimum or maximum, as the metric's MetricLabels specify.
 struct AggregatedSample {
   AggregatedSample(MetricSource its_source, MetricLabels its_labels);
   void add(double of_object);
 
   MetricSource source;
   MetricLabels labels;
-  double value;  // an extreme is kNoSample until an object has a value
+  double value;  // a minimum or maximum is kNoSample until some object has a value
 };
 
 // The values of all objects of one kind.
@@ -50,19 +50,19 @@ class MetricSamples {
  public:
   struct Selected {
     const Metric* metric;
-    std::size_t kind = 0;  // of its objects: the index of its source
+    std::size_t kind = 0;  // the kind of its objects: the index of the metric's source type
     bool is_listed = false;
-    std::size_t column = 0;  // in the samples of its kind
+    std::size_t column = 0;  // the metric's index within the samples of that kind
   };
 
   explicit MetricSamples(ScrapeRequest request);
 
   const ScrapeRequest& request() const { return request_; }
-  // In the order in which they are written.
+  // The selected metrics, in output order.
   const std::vector<Selected>& selected() const { return selected_; }
   const ObjectSamples& objects_of(const Selected& selected) const { return objects_[selected.kind]; }
 
-  // Whether a metric of such objects is selected.
+  // Whether any metric for objects of this type is selected.
   template <class Object>
   bool wants() const {
     const ObjectSamples& objects = objects_[kind_of<Object>()];

@@ -1,5 +1,5 @@
-// The metrics for Prometheus, with RabbitMQ's names. Every registry is written from this table, which joins
-// the rows in the files *_metrics.cpp of the subjects.
+// The Prometheus metrics, with RabbitMQ's names. Every metric registry is written from this table, which joins the rows
+// in the *_metrics.cpp files.
 #pragma once
 
 #include <cstdint>
@@ -17,15 +17,15 @@ namespace warren::manage {
 enum class MetricType : std::uint8_t { counter, gauge, histogram, untyped };
 
 enum class MetricLabels : std::uint8_t {
-  object,    // those of the object; the aggregated registry has the sum of all objects without labels
-  maximum,   // the same, but that registry has the highest value
-  minimum,   // the same with the lowest one
-  always,    // those of the object in every registry
-  none,      // the sum of all objects in every registry
-  protocol,  // the same, with the label `protocol`
+  object,  // the object's labels; the aggregated registry reports the sum of all objects, without labels
+  maximum,  // like `object`, but the aggregated registry reports the highest value
+  minimum,  // like `object`, but the aggregated registry reports the lowest value
+  always,  // the object's labels, in every registry
+  none,  // no labels: every registry reports the sum of all objects
+  protocol,  // like `none`, but with the label `protocol`
 };
 
-// The value of an object that has no series at present. A sum with it has none either.
+// The value of an object that currently has no series. A sum that includes it has no series either.
 inline constexpr double kNoSample = std::numeric_limits<double>::quiet_NaN();
 
 template <class Object>
@@ -42,21 +42,21 @@ using MetricSource = std::variant<InfoLabels, SizeHistogram, MetricValue<NodeSta
                                   MetricValue<RemovalStats>, MetricValue<BackendStatus>>;
 
 struct Metric {
-  std::string_view family;  // for which /metrics/detailed is asked; empty: that registry does not have it
-  std::string_view name;    // without the prefix of the registry, which names of the Erlang VM do not get
+  std::string_view family;  // the family to request from /metrics/detailed; empty if that registry omits the metric
+  std::string_view name;  // without the registry's prefix, which is not added to Erlang VM metrics
   MetricType type;
   std::string_view help;
   MetricLabels labels;
   MetricSource source;
-  // The value in the aggregated registry. Null: the sum of all objects. The sum of a counter would decrease when an
-  // object is deleted.
+  // The value in the aggregated registry; if null, the sum of all objects. Counters need it, because their sum would
+  // decrease when an object is deleted.
   MetricValue<NodeStats> total = nullptr;
 };
 
-// A metric of several families has a row in each.
-std::span<const Metric> info_metrics();     // in every registry
-std::span<const Metric> metrics();          // of this node and its objects, in the order of a scrape
-std::span<const Metric> cluster_metrics();  // of definitions, in /metrics/detailed only
+// A metric that belongs to several families has one row per family.
+std::span<const Metric> info_metrics();  // reported in every registry
+std::span<const Metric> metrics();  // metrics of this node and its objects, in scrape order
+std::span<const Metric> cluster_metrics();  // metrics of definitions, reported in /metrics/detailed only
 
 // ---- the groups of rows that metrics() joins, by directory ----
 
@@ -96,7 +96,7 @@ std::span<const Metric> member_metrics();
 // shovels/
 std::span<const Metric> link_metrics();
 
-// ---- values for the rows of several subjects ----
+// ---- value functions shared by several metric files ----
 
 // `Get`: a lambda without captures that takes the object and returns a number.
 template <class Object, class Get>
@@ -105,7 +105,7 @@ constexpr MetricSource metric_source(Get) {
   return MetricValue<Object>([](const Object& object) { return static_cast<double>(Get{}(object)); });
 }
 
-// Each reads one member of the status of the process, or of the counters of the node.
+// Value functions that read one member of the process status or of the node's counters.
 template <auto Member>
 double process_value(const NodeStats& node) {
   return static_cast<double>(node.process.*Member);
@@ -126,7 +126,7 @@ double queue_host_counter(const NodeStats& node) {
   return static_cast<double>(node.traffic.queues.*Member);
 }
 
-// 0 if `counts` is null.
+// Returns the counter's value, or 0 if `counts` is null.
 inline double counter_in(const broker::Tracked<broker::MessageCounts>* counts, broker::MessageCounter counter) {
   return counts == nullptr ? 0 : static_cast<double>(counts->now.*counter);
 }

@@ -24,34 +24,35 @@ struct ChangeCatalog {
   broker::Command command;
 };
 
-// Proposes independent changes, which one commit can cover. The reply is a list of their errors as texts; that of a
-// success is empty.
+// Proposes independent changes that can share one commit. The reply lists an error string for each change, empty on
+// success.
 struct ChangeCatalogTogether {
   static constexpr std::size_t kCommandsMax = 64;
 
   std::vector<broker::Command> commands;
 };
 
-// Proposes several changes. The reply follows the last one, or the first error.
+// Proposes several changes. The reply is sent after the last change or the first error.
 struct ImportDefinitions {
   std::vector<ImportCommand> commands;
-  std::deque<registry::Call> registry_calls = {};  // follow the commands
+  std::deque<registry::Call> registry_calls = {};  // run after the commands
   ImportReport report = {};
-  bool returns_counts = false;  // otherwise the result has only the warnings, if there are any
+  bool returns_counts = false;  // if false, the result contains only the warnings, if any
 };
 // Reads a definitions file, and then executes its commands.
 struct ImportFile {
   std::string json;
-  std::string vhost;  // ImportContext::only
+  std::string vhost;  // see ImportContext::only
   std::uint32_t salt = 0;
   bool is_balanced = false;            // as in ImportContext
-  bool is_from_configuration = false;  // load_definitions names the file, so the changes are the broker's own
+  // The file comes from load_definitions, so the changes are attributed to the broker.
+  bool is_from_configuration = false;
   bool returns_counts = false;         // as in ImportDefinitions
 };
 
 struct StopProcess {};
 struct ForceBoot {};
-// Maintenance mode of the node that gets this command.
+// Turns maintenance mode on or off on the receiving node.
 struct SetMaintenance {
   bool on = false;
 };
@@ -63,10 +64,10 @@ struct SetSetting {
   std::string value;
 };
 
-// Reads the file of the cluster secret again. The reply is a text.
+// Reloads the cluster secret file. The reply is a string.
 struct ReloadClusterSecret {};
 
-// Writes a backup of the cluster to a new or empty directory of this node's host.
+// Writes a backup of the cluster to a new or empty directory on this node's host.
 struct WriteBackup {
   std::string directory;
   bool is_node_only = false;       // copies the data directory of this node instead
@@ -75,14 +76,14 @@ struct WriteBackup {
 
 // ---- commands that concern only the process ----
 
-// Opens the log file again.
+// Reopens the log file.
 struct RotateLogs {};
-// Until the process ends. `category`: as in the configuration file; empty: all.
+// Sets the log level until the process ends. `category`: as in the configuration file, or empty for all.
 struct SetLogLevel {
   std::string category;
   std::string level;
 };
-// Until the process ends. `value`: as for consumer_timeout in the configuration file.
+// Sets the consumer timeout until the process ends. `value` has the syntax of the consumer_timeout setting.
 struct SetConsumerTimeout {
   std::string value;
 };
@@ -94,16 +95,17 @@ struct AcceptClients {
 };
 // Returns unused memory to the system.
 struct ReleaseMemory {};
-// Reads complete lines of the log file or, without one, of the console's latest output. The reply is a map of them as
-// "message" and the position behind them as "offset".
+// Reads complete lines from the log file or, if there is none, from recent console output. The reply is a map with the
+// lines as "message" and the position after them as "offset".
 struct ReadLog {
   static constexpr std::uint32_t kLinesMax = 10'000;
-  static constexpr std::size_t kBytesMax = 1 << 20;  // of one reply
+  static constexpr std::size_t kBytesMax = 1 << 20;  // the size limit of one reply
 
-  std::uint32_t lines = 50;                  // from the end of the file
-  std::optional<std::uint64_t> offset = {};  // instead: all lines from this position
+  std::uint32_t lines = 50;  // the number of lines to read from the end of the file
+  std::optional<std::uint64_t> offset = {};  // if set, read all lines from this position instead
 };
-// The reply is a list of maps of "name" and "value" for settings and environment, otherwise text.
+// What GetProcessInfo asks for. The reply is a list of "name"/"value" maps for settings and environment, and a string
+// otherwise.
 enum class ProcessInfo : std::uint8_t { settings, environment, command_line, cipher_suites, tls_versions };
 struct GetProcessInfo {
   ProcessInfo info = ProcessInfo::settings;
@@ -134,7 +136,7 @@ struct JsonReply {
   JsonValue value;
 };
 
-// A string is text for people after a success. Errors: errors.hpp.
+// The reply to a NodeCommand. A string is a human-readable success message. For the errors, see errors.hpp.
 using NodeReply =
     std::variant<Done, std::string, ClusterStatus, ProcessStatus, JsonReply, AdminError, broker::ClientError>;
 

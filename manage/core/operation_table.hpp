@@ -1,4 +1,4 @@
-// The table of all administrative operations. Each file *_operations.cpp has some handlers, followed by their rows.
+// The table of all administrative operations. Each *_operations.cpp file contains handlers, followed by their rows.
 #pragma once
 
 #include <span>
@@ -10,14 +10,14 @@ namespace warren::manage {
 
 // All operations, in the order of the help.
 std::span<const Operation> operations();
-// Null: there is no such operation.
+// Returns null if there is no such operation.
 const Operation* find_operation(std::string_view name);
 
-// The first step of a command of warrenctl, whose values are the words of its command line. The result is an error if
-// there is no such command, or its arguments are invalid.
+// Returns the first step of a warrenctl command, whose argument values are still command-line words. The step is an
+// error if the command is unknown or its arguments are invalid.
 RequestStep first_step(const OperationRequest& request, const AdminContext& context);
 
-// Options of several files: for queue_in(), and for QueuePatterns.
+// Options shared by several files. queue_in() and QueuePatterns read them.
 inline constexpr Option kPartitionOption{.name = "partition",
                                          .value = "number",
                                          .meaning = "the partition number, for a partitioned queue",

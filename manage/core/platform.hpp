@@ -1,4 +1,4 @@
-// How a node was started, as far as that changes the commands with which operators repair it.
+// How a node was started, which determines the commands that doctor suggests to operators.
 #pragma once
 
 #include <cstdint>
@@ -15,20 +15,20 @@ struct Platform {
   static constexpr std::string_view kPackagedUnit = "warren";
 
   Kind kind = Kind::service;
-  std::string pod_namespace = {};                 // empty: not known
-  std::string unit = std::string(kPackagedUnit);  // of a service, without ".service"
+  std::string pod_namespace = {};  // empty if unknown
+  std::string unit = std::string(kPackagedUnit);  // the systemd unit name, without ".service"
   bool is_user_unit = false;                      // the service belongs to a user's instance of systemd
 };
 
 // Returns the platform of a systemd service. `cgroups`: the contents of /proc/self/cgroup.
 Platform service_platform(std::string_view cgroups);
 
-// Makes a line of ctl_command() act on `node`, wherever it is pasted. A node that the line names already is kept.
+// Rewrites a ctl_command() line to target `node`, wherever it is pasted. A line that already names a node keeps it.
 std::string command_for_node(const Platform& platform, std::string_view node, std::string_view command);
 
-// Rules write their remedies for the packaged systemd service, and name a node only if it matters which one runs the
-// command. This rewrites a remedy for the platform, and gives each command a target. `remedy`: the cells of a Remedy.
-// `self`: the node that reports it.
+// Adapts a suggested fix to the platform, and gives each of its commands a target node. Rules write their fixes for the
+// packaged systemd service, and name a node only if it matters where the command runs. `remedy`: the cells of a Remedy.
+// `self`: the reporting node.
 void fit_remedy(const Platform& platform, std::string_view self, JsonMap& remedy);
 
 }  // namespace warren::manage

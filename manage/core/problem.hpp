@@ -15,40 +15,40 @@ namespace warren::manage {
 
 enum class Severity : std::uint8_t {
   critical,  // clients are refused or blocked, or messages are unavailable
-  warning,   // messages may be lost, or the next failure has such an effect
-  notice,    // may be intended
+  warning,  // messages may be lost, or one more failure would be critical
+  notice,  // may be intentional
 };
 
-// One way to repair a problem.
+// A suggested fix for a problem.
 struct Remedy {
   std::string text;
-  std::vector<std::string> commands = {};  // for a shell, in this order
-  std::string loss = {};                   // the data that the remedy destroys; empty: none
-  std::string node = {};                   // on whose host the commands must run; empty: any running node
-  std::string pod_text = {};  // on Kubernetes it replaces the text and the commands of warrenctl; empty: they fit there
+  std::vector<std::string> commands = {};  // shell commands, to run in this order
+  std::string loss = {};  // the data that the fix destroys, if any
+  std::string node = {};  // the node on whose host the commands must run; empty for any running node
+  std::string pod_text = {};  // if not empty, replaces the text and the warrenctl commands on Kubernetes
 };
 
-// Something that a problem is about, and that has a page in the management UI.
+// An object that a problem refers to and that has a page in the management UI.
 struct ProblemObject {
   enum class Type : std::uint8_t { queue, exchange, node, connection };
 
   Type type = Type::queue;
   std::string name;
-  std::string vhost = {};  // of a queue or exchange
+  std::string vhost = {};  // set for a queue or exchange
 
   auto operator<=>(const ProblemObject&) const = default;
 };
 
-// For a problem about many objects: keeps the first ten of them in the order of their names, each once.
+// Adds an object to a problem that concerns many. Keeps only the first ten by name, without duplicates.
 void add_linked_object(std::vector<ProblemObject>& objects, ProblemObject object);
 
 struct Problem {
   std::string text;
   std::vector<Remedy> remedies;  // the safest first
-  std::string vhost = {};        // only users of this vhost see the problem; empty: all do
+  std::string vhost = {};  // if not empty, only users of this vhost see the problem
   bool is_confidential =
-      false;  // only administrators see it: it quotes the log or the configuration, or helps an attacker
-  std::vector<ProblemObject> objects = {};  // users see only those of their vhosts
+      false;  // visible to administrators only: quotes the log or configuration, or could help an attacker
+  std::vector<ProblemObject> objects = {};  // users see only the objects in their own vhosts
 };
 
 // Adds a node to the objects of the problem.
@@ -63,7 +63,8 @@ class ProblemList {
   // If `only` is set, the list keeps only the problems about that object.
   explicit ProblemList(const std::optional<ProblemObject>& only);
 
-  // describe() returns the Problem. Unless the list is for one object, it is not called beyond the limit.
+  // Adds the Problem that describe() returns. Beyond the limit, describe() is called only if the list is for one
+  // object.
   template <class Describe>
   void add(std::string_view rule, Severity severity, const Describe& describe) {
     if (Findings& findings = findings_of(rule, severity); !only_ && findings.shown.size() == kPerRuleMax)
@@ -72,12 +73,12 @@ class ProblemList {
       keep(findings, value_of(rule, severity, describe()));
   }
 
-  // The result of a query: a row per rule. add_rows() merges those of other shards and nodes, and drops
-  // problems that it has already. It skips other kinds of rows.
+  // Appends the findings as a query result, one row per rule. add_rows() merges such rows from other shards and nodes,
+  // dropping duplicate problems and skipping other kinds of rows.
   void append_rows(Rows& rows) const;
   void add_rows(const Rows& rows);
 
-  // See fit_remedy(). Must precede report().
+  // Applies fit_remedy() to all problems. Must be called before report().
   void fit_remedies(const Platform& platform, std::string_view self);
 
   // Returns the result of doctor: "problems" by severity, "omitted" by rule, "failed", and "message". The message
@@ -96,7 +97,7 @@ class ProblemList {
 
   void keep(Findings& findings, JsonMap problem) const;
 
-  std::optional<JsonValue> only_;  // an element of a problem's "objects"
+  std::optional<JsonValue> only_;  // the only object of interest, in the form of an element of "objects"
   std::map<std::string, Findings, std::less<>> by_rule_;
 };
 
@@ -118,7 +119,7 @@ class NodeProblems {
 // Quotes a word for bash, if necessary.
 std::string shell_word(std::string_view word);
 
-// Returns a line that runs warrenctl in bash, whatever bytes the words have. `words`: the command and its options.
+// Returns a warrenctl command line that is safely quoted for bash. `words`: the command and its options.
 std::string ctl_command(std::initializer_list<std::string_view> words,
                         std::initializer_list<std::string_view> arguments = {});
 

@@ -25,14 +25,14 @@ namespace warren::manage {
 
 // Conditions that limit the node.
 struct NodeCondition {
-  std::string waits_for = {};    // why the broker does not run yet; empty: it runs, or an operator stopped it
-  std::string no_majority = {};  // missing members; empty: the node reaches a majority of its cluster
+  std::string waits_for = {};  // what the broker is waiting for; empty if it runs or an operator stopped it
+  std::string no_majority = {};  // describes the missing members; empty if the node reaches a majority
   std::vector<NodeId> unreachable = {};
-  std::uint8_t alarms = 0;         // of any node, that block publishers: a set of broker::session::Alarm
+  std::uint8_t alarms = 0;  // the cluster-wide alarms that block publishers: a set of broker::session::Alarm
   bool is_decommissioned = false;  // the cluster has removed this node, whatever its catalog says
 };
 
-// The node's state at the time of an input. Valid for one step only.
+// The node's state as a handler sees it. Valid for one step only.
 struct AdminContext {
   const broker::Catalog& catalog;
   RequestUserPtr user;    // not null
@@ -42,37 +42,38 @@ struct AdminContext {
   NodeCondition condition = {};
   WallSeconds now_s = 0;
   std::function<ClusterStatus()> cluster_status = [] { return ClusterStatus(); };
-  const registry::Registry* node_registry = nullptr;  // also where it is off; null: the node has not started yet
+  // Set even if the registry is disabled; null until the node has started.
+  const registry::Registry* node_registry = nullptr;
   const AdminRules& rules = kNoAdminRules;
 };
 
-// Whether the registry is on at this node.
+// Whether the registry is enabled on this node.
 bool has_registry(const AdminContext& context);
 
 struct NodeCommandStep {
   NodeCommand command;
   JsonValue result = {};
-  // Selects the result; null: all of the status.
+  // Extracts the result from the cluster status. If null, the whole status is the result.
   AdminResult (*select_result)(const ClusterStatus&, const JsonMap& arguments) = nullptr;
   JsonMap arguments = {};
-  // Selects the result from the status of the process; null: all of it.
+  // Extracts the result from the process status. If null, the whole status is the result.
   AdminResult (*select_process_result)(const ProcessStatus&, const JsonMap& arguments) = nullptr;
-  // Gets the result after other work of the shard; null: the result ends the request.
+  // Continues with the result, after other work of the shard. If null, the result ends the request.
   std::function<RequestStep(AdminResult result, const AdminContext& context)> resume = {};
 };
 
-// Runs methods as a client of this node, with the rights of the request's user.
+// Runs AMQP methods as a client of this node, with the permissions of the request's user.
 struct AmqpStep {
   AmqpTask task;
   std::string vhost;
-  // Computes the result from the replies; null: there is none.
+  // Computes the result from the replies. If null, the request returns no value.
   AdminResult (*on_replies)(const AmqpReplies&, const JsonMap& arguments) = nullptr;
   JsonMap arguments = {};
-  bool changes_definitions = false;  // is logged with its author
+  bool changes_definitions = false;  // if true, the request is written to the audit log
 };
 
-// The result is a long text (text_source.hpp). Over HTTP it is sent while it is produced: the response to the request
-// is that to its first part.
+// A TextStep returns a long text (text_source.hpp). Over HTTP the text is streamed as it is produced, and its first
+// part determines the response status.
 class TextSource;
 struct TextStep {
   std::shared_ptr<TextSource> source;
@@ -81,9 +82,9 @@ struct TextStep {
 // Queries every shard of this node, or of all running nodes. The response names the nodes that did not answer.
 struct ShardQueryStep {
   ShardQuery query;
-  bool local_only = false;    // otherwise of all running nodes
-  bool include_down = false;  // add queues whose node is down; not with next_step
-  // Computes the next step from the sorted rows; null: the rows are the result.
+  bool local_only = false;  // if false, all running nodes are queried
+  bool include_down = false;  // also list queues whose node is down; cannot be combined with next_step
+  // Computes the next step from the sorted rows. If null, the rows are the result.
   std::function<RequestStep(Rows rows, const JsonMap& arguments, const AdminContext& context)> next_step = {};
   JsonMap arguments = {};
 };
@@ -91,31 +92,31 @@ struct ShardQueryStep {
 // The request continues after other work of the shard.
 struct LaterStep {
   std::function<RequestStep(const AdminContext& context)> resume;
-  // Runs before it on another thread, for long work on values that only the request has; null: there is none.
+  // If set, runs on another thread before the request resumes. For long work on data that only this request uses.
   std::function<void()> compute = {};
 };
 
 // Sends a call to this node's registry, with the permissions of the request's user, who must be a local one.
 struct RegistryStep {
   registry::Call call;
-  bool is_change = false;  // is logged with its author
+  bool is_change = false;  // if true, the request is written to the audit log
   std::function<RequestStep(registry::Outcome outcome)> next_step;
 };
 
-// Asks a backend for logins, and waits for its final reply.
+// Sends a request to an authentication backend, and waits for its final reply.
 struct BackendStep {
   access::BackendRequest request;
   std::function<RequestStep(const access::BackendReply& reply, const AdminContext& context)> next_step;
 };
 
-// Calls the handler. The result is an error if the broker does not have the state that the operation requires.
-// Requires: the arguments have their types (arguments.hpp).
+// Calls the handler. The result is an error if the broker is not in the state that the operation requires. Requires:
+// the arguments are converted to their declared types (arguments.hpp).
 RequestStep first_step(const Operation& operation, JsonMap arguments, const AdminContext& context);
-// The rows are those of all shards, in any order.
+// Continues after a query. `rows` come from all shards, in any order.
 RequestStep next_step(ShardQueryStep finished, Rows rows, const AdminContext& context);
-// Ends the request, unless the step has `resume`.
+// Converts the node's reply to a result, which ends the request unless the step sets `resume`.
 AdminResult next_step(NodeCommandStep finished, NodeReply reply);
-// The next step is the result, or computes it.
+// Continues after an AMQP task. The returned step is the result, or computes it.
 RequestStep next_step(const AmqpStep& finished, AmqpTaskResult result);
 
 // ---- long work ----
@@ -125,8 +126,8 @@ RequestStep compute_then(bool takes_long, std::function<void()> compute, const A
                          std::function<RequestStep(const AdminContext&)> resume);
 // Ends the request with the result of compute(), which runs on another thread if `takes_long`.
 RequestStep compute_result(bool takes_long, std::function<AdminResult()> compute);
-// Continues with then(result) after the step. Requires: it is a result, or LaterSteps and queries with a next_step lead
-// to one.
+// Runs `step`, and continues with then(result). Requires: `step` is a result, or leads to one through LaterSteps and
+// queries with a next_step.
 RequestStep and_then(RequestStep step, std::function<RequestStep(AdminResult)> then);
 // Ends the request with the cells of the rows, in the order of their keys.
 RequestStep rows_result(Rows rows);
@@ -135,8 +136,8 @@ AdminError too_many_samples();
 
 // ---- shared by several handlers ----
 
-// Lists consumers. Their queues say which ones are active if only one may be. With an object, the result is a list of
-// this object, which has the rows as kConsumerDetails.
+// Lists consumers, and asks single-active-consumer queues which one is active. If `object` is given, the result is a
+// list containing that object, with the consumer rows under kConsumerDetails.
 ShardQueryStep consumers_step(ShardQuery query, std::optional<JsonMap> object = std::nullopt);
 inline constexpr std::string_view kConsumerDetails = "consumer_details";
 // Ends the request with `rows` and the queues whose node is down or unreachable, with the columns of the query.
@@ -148,12 +149,12 @@ RequestStep refuse(std::string message, int code, std::string kind);
 // For ShardQueryStep::next_step: ends the request without a result.
 RequestStep ignore_rows(const Rows& rows, const JsonMap& arguments, const AdminContext& context);
 std::string text_in(const JsonMap& arguments, std::string_view name);
-// "/" by default.
+// Returns the argument "vhost", or "/" if it is absent.
 std::string vhost_in(const JsonMap& arguments);
-// Empty with the flag "global": all.
+// Like vhost_in(), but returns an empty string, meaning all vhosts, if the flag "global" is set.
 std::string queried_vhost(const JsonMap& arguments);
 std::vector<std::string> columns_in(const JsonMap& arguments);
-// Null: the arguments "vhost", "queue" and, if present, "partition" name no queue.
+// Returns the queue named by the arguments "vhost", "queue" and optionally "partition", or null if there is none.
 const broker::QueueDefinition* queue_in(const JsonMap& arguments, const AdminContext& context);
 // Returns the queue that the arguments "vhost" and "queue" name, or an error that says which does not exist.
 Result<const broker::QueueDefinition*, AdminError> named_queue(const JsonMap& arguments, const AdminContext& context);
@@ -161,7 +162,7 @@ Result<const broker::QueueDefinition*, AdminError> named_queue(const JsonMap& ar
 // vhost.
 std::optional<AdminError> check_permission(const JsonMap& arguments, const AdminContext& context,
                                            access::Permission right, access::Resource resource, std::string_view name);
-// Null: the argument "username" names no user.
+// Returns the user named by the argument "username", or null if there is none.
 const broker::UserDefinition* user_in(const JsonMap& arguments, const AdminContext& context);
 std::optional<AdminError> unknown_user(const JsonMap& arguments, const AdminContext& context);
 std::optional<AdminError> unknown_vhost(const JsonMap& arguments, const AdminContext& context);

@@ -1,4 +1,4 @@
-// The user of one administrative request, and what it may do.
+// The user of one administrative request, and that user's permissions.
 #pragma once
 
 #include <map>
@@ -12,18 +12,19 @@
 
 namespace warren::manage {
 
-// Handlers cannot wait for a backend. So an access that only the user's backend knows counts as refused, and its
-// question is noted. The driver then drops the first step of the request, gets the answers, and begins again.
+// Handlers cannot wait for an external backend. A permission check that only the backend can answer therefore fails at
+// first, and its question is recorded. The driver then discards the request's first step, gets the answers, and
+// retries.
 class RequestUser {
  public:
-  // `address`: of the client; empty for the operator.
+  // `address`: the client's address; empty for the operator.
   explicit RequestUser(access::PrincipalPtr principal, std::string address = {})
       : principal_(std::move(principal)), address_(std::move(address)) {}
 
   const access::PrincipalPtr& principal() const { return principal_; }
   const std::string& address() const { return address_; }
   std::string_view name() const { return principal_->name(); }
-  // The request has come over the control socket, or from the node itself.
+  // Whether the request came over the control socket or from the node itself.
   bool is_operator() const { return principal_->is_operator(); }
 
   bool may_open(const broker::Catalog& catalog, const broker::VhostDefinition& vhost) {
@@ -38,7 +39,7 @@ class RequestUser {
  private:
   const access::PrincipalPtr principal_;
   const std::string address_;
-  std::map<access::Question, bool, access::QuestionOrder> answers_;  // false also until the answer has come
+  std::map<access::Question, bool, access::QuestionOrder> answers_;  // false while the answer is pending
   std::vector<access::Question> new_questions_;
 };
 

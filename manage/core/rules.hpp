@@ -1,5 +1,4 @@
-// The rules that find problems. They are in the files *_rules.cpp of the subjects, and each group runs where its data
-// is.
+// The doctor rules, which find problems. They live in the *_rules.cpp files, and each group runs where its data is.
 #pragma once
 
 #include "broker/access/login.hpp"
@@ -23,13 +22,13 @@ struct ExaminedQueue {
   const broker::Catalog& catalog;
   const broker::QueueDefinition& definition;
   const broker::Queue& queue;
-  const broker::QueueTraffic* traffic;  // null: there was no message
-  broker::StatsInterval now;            // 0: no history is kept
+  const broker::QueueTraffic* traffic;  // null if the queue has seen no messages
+  broker::StatsInterval now;  // 0 if no history is kept
   WallSeconds now_s = 0;
   Backlog backlog = {};
   Instant now_ms = 0;
 
-  // The growth of a counter in the present interval and this many before it. 0 if no history is kept.
+  // Returns a counter's increase over the current interval and `intervals` earlier ones; 0 if no history is kept.
   std::uint64_t count_since(broker::StatsInterval intervals, broker::MessageCounter counter) const {
     if (traffic == nullptr || now == 0) return 0;
     return traffic->counts.now.*counter - traffic->counts.at(now - intervals).*counter;
@@ -51,16 +50,17 @@ struct ExaminedReplay {
   bool is_delayed = false;  // `queue` names a delayed exchange
 };
 
-// On the node that has the messages.
+// Runs on the node that holds the divergent messages.
 void find_replay_problems(const ExaminedReplay& examined, ProblemList& problems);
-// On the owner of the queue.
+// Runs on the queue's owner.
 void find_queue_problems(const ExaminedQueue& examined, ProblemList& problems);
-// On the owner of each partition; find_queue_problems() calls it.
+// Runs on the owner of each partition. Called by find_queue_problems().
 void find_partition_problems(const ExaminedQueue& examined, ProblemList& problems);
-// On the owner of a delayed queue; likewise.
+// Runs on the owner of a delayed queue. Called by find_queue_problems().
 void find_dead_letter_problems(const ExaminedQueue& examined, ProblemList& problems);
 void find_delayed_problems(const ExaminedQueue& examined, ProblemList& problems);
-// On each node with a copy of the queue. `is_candidate`: the node is its owner, and has not won the election yet.
+// Runs on each node with a replica of the queue. `is_candidate`: the node is the owner, but has not won the election
+// yet.
 void find_replica_problems(const broker::Catalog& catalog, const broker::QueueDefinition& queue, std::string_view node,
                            bool is_damaged, bool is_candidate, ProblemList& problems);
 // These two run on each shard.
@@ -75,7 +75,7 @@ void find_process_problems(const ProcessStatus& process, const ProcessFindings& 
 void find_backup_problems(const ProcessStatus& process, const broker::Catalog& catalog, ProblemList& problems);
 void find_registry_problems(const ProcessStatus& process, const registry::Registry& examined,
                             const broker::Catalog& catalog, ProblemList& problems);
-// These run on the node that was asked.
+// These run on the node that received the request.
 void find_registry_gaps(const ClusterStatus& cluster, ProblemList& problems);
 void find_health_problems(const MemberStatus& member, ProblemList& problems);
 void find_cluster_problems(const ClusterStatus& cluster, const broker::Catalog& catalog, ProblemList& problems);
@@ -91,29 +91,29 @@ void find_member_problems(const broker::Catalog& catalog, const broker::QueueDef
 void find_placement_problems(const PlanPreview& rebalance, const broker::Catalog& catalog, ProblemList& problems);
 void find_user_problems(const broker::Catalog& catalog, const access::LoginRules& logins, ProblemList& problems);
 
-// Nine tenths are in use. A limit of zero is never near.
+// Whether at least 90% of the limit is in use. Always false for a limit of zero.
 inline bool is_near_limit(std::uint64_t used, std::uint64_t limit) { return limit != 0 && used * 10 >= limit * 9; }
-// Whether only clients on the node's host reach it.
+// Whether only clients on the node's host can reach the listener.
 inline bool is_on_loopback(const Listener& one) {
   return one.interface.starts_with("127.") || one.interface == "[::1]";
 }
-// "Queue 'q' in vhost '/'", or "Partition 3 of queue ...".
+// Returns "Queue 'q' in vhost '/'" or "Partition 3 of queue ...", to begin a problem's text.
 std::string subject_of(const broker::Catalog& catalog, const broker::QueueDefinition& queue);
-// The queue, or the delayed exchange to which it belongs.
+// Returns the queue as a problem object, or the delayed exchange to which the queue belongs.
 ProblemObject object_of(const broker::Catalog& catalog, const broker::QueueDefinition& queue);
 // Puts subject_of() before the text of the problem, limits it to the users of the queue's vhost, and adds the queue to
 // its objects.
 Problem about_queue(const broker::Catalog& catalog, const broker::QueueDefinition& queue, Problem problem);
-// "45 s", "12 min", "3 h" or "2 days".
+// Formats a duration as "45 s", "12 min", "3 h" or "2 days".
 std::string duration_text(std::int64_t seconds);
 // Returns a regular expression that matches only this name.
 std::string exact_pattern(std::string_view name);
-// Returns a policy for this queue alone. Only one policy applies to a queue, so it repeats the keys of the present one.
+// Returns a policy that matches only this queue. It repeats the keys of the current policy, which it will replace.
 broker::PolicyDefinition own_policy(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
                                     std::string_view purpose);
 // Returns the command that sets this policy.
 std::string set_policy_command(std::string_view vhost, const broker::PolicyDefinition& policy);
-// Returns a remedy that keeps the messages for an exchange, which may be missing, in a new queue.
+// Returns a suggested fix that collects the messages sent to an exchange, which may not exist, in a new queue.
 Remedy collect_in_queue(const broker::Catalog& catalog, VhostId vhost, const std::string& exchange,
                         std::string_view binding_key);
 

@@ -17,10 +17,13 @@
 
 namespace warren::manage {
 
-// `transfers` is no listing: the owners of the queues transfer them, and the rows have the outcomes. For `verification`
-// the owner of one queue compares it with its mirrors (verify_result.hpp). `closing` closes connections of clients;
-// each gets a row. `totals` has one row per shard, `process` one per node. `vhost_counts` and `exchange_counts` have
-// rows with counters, which must be added up. `history_reset` makes the shards forget past values of counters.
+// What a ShardQuery asks for. Most kinds are listings, except:
+// - `transfers`: the owners transfer their queues, and the rows contain the outcomes.
+// - `verification`: the owner of one queue compares it with its mirrors (verify_result.hpp).
+// - `closing`: closes client connections, and returns a row for each.
+// - `totals` returns one row per shard, and `process` one per node.
+// - `vhost_counts` and `exchange_counts` return rows of counters, which the caller must add up.
+// - `history_reset`: the shards discard past counter values.
 enum class QueryKind : std::uint8_t {
   queues,
   connections,
@@ -35,34 +38,35 @@ enum class QueryKind : std::uint8_t {
   exchange_counts,
   history_reset,
   browsing,    // one row with the messages of `queue` that `messages` selects
-  job_start,   // of a job on these messages; its row, or one with kQueryError
-  job_cancel,  // the row of the job of `queue`
+  job_start,  // starts a job on the selected messages; returns its row, or a row with kQueryError
+  job_cancel,  // cancels the job of `queue`, and returns its row
   jobs,        // a row for each queue's last job
   problems,    // see manage/core/problem.hpp
   timeline,    // a row for each recent event of the cluster
   unacked,     // the oldest deliveries of `queue` that wait for an ack
-  // One part of each node answers these, not its shards.
+  // These are answered once per node, not by each shard.
   shovels,  // see manage/shovels/link_rows.hpp
   federation_links,
   migrations,
-  link_restart,  // of the shovel or link whose id is `name`; it gets a row
-  secrets,       // a row for each member, also for a stopped one; see secret_cells()
+  link_restart,  // restarts the shovel or link whose id is `name`, and returns a row for it
+  secrets,  // a row for each member, including stopped ones; see secret_cells()
   backups,       // a row for each backup in the node's backup.directory
-  // The shards answer this one. The values are sent between nodes, so new kinds are added at the end.
-  empty_queues,  // a row with the id as kEmptyQueue for each queue that the node owns and knows to have no messages
+  // Answered by the shards. The enum values are sent between nodes, so add new kinds at the end.
+  empty_queues,  // a row (id in kEmptyQueue) for each queue that the node owns and knows to be empty
 };
 inline constexpr std::string_view kEmptyQueue = "empty_queue";
 
-// The samples to add to counters, by the kinds of the HTTP API.
+// The samples requested for each class of counters in the HTTP API.
 struct SampleRanges {
   broker::SampleTimes lengths;
   broker::SampleTimes msg_rates;
   broker::SampleTimes data_rates;
   broker::SampleTimes node_stats;
 
-  // The samples of the kind that has the most.
+  // Returns the largest number of samples that any class requests.
   std::size_t most() const { return std::max({lengths.count, msg_rates.count, data_rates.count, node_stats.count}); }
-  // Whether a list of this many objects has too many samples. Two are needed for every rate.
+  // Whether a list of `objects` objects would contain too many samples. The two that every rate needs are always
+  // allowed.
   bool exceed_limit(std::size_t objects) const { return most() > 2 && objects * most() > limits::kSampledMax; }
 
   template <class Self, class Visitor>
@@ -91,24 +95,24 @@ enum class JobAction : std::uint8_t { move, redrive, purge };
 // Selects ready messages of a queue.
 struct MessageQuery {
   broker::MessageFilter filter = {};
-  std::uint64_t count = 0;  // at most; 0: all
+  std::uint64_t count = 0;  // the maximum number of messages; 0 for all
 
-  // For `browsing`, and for a job with MessageFilter::only_position.
+  // The message after which to start. Used for `browsing`, and for a job with MessageFilter::only_position.
   std::uint8_t after_priority = 0;
-  Position after_position = 0;  // 0: from the start
+  Position after_position = 0;  // 0 starts at the head of the queue
 
   // For `browsing`.
-  std::uint32_t payload_bytes = 0;    // longer bodies are cut
-  std::uint64_t from_offset = 0;      // of a stream
-  std::uint64_t arrived_since_s = 0;  // of a stream; seconds since 1970
+  std::uint32_t payload_bytes = 0;  // longer bodies are truncated
+  std::uint64_t from_offset = 0;  // streams only
+  std::uint64_t arrived_since_s = 0;  // streams only; Unix time
 
   // For `job_start`.
   JobAction action = JobAction::move;
   QueueId destination = {};
   std::uint32_t rate = 0;  // messages per second; 0: no limit
   bool is_dry_run = false;
-  std::uint64_t shown_id = 0;  // the id of the job to operators, which all partitions share; 0: its own
-  // The catalog does not have the permissions of its author, so they were checked only at the start. A node that does
+  std::uint64_t shown_id = 0;  // the job id that operators see, shared by all partitions; 0 to use the job's own id
+  // The author's permissions are not in the catalog, so they were checked only when the job started. A node that does
   // not know this field ends the job.
   bool has_external_author = false;
 
@@ -130,32 +134,34 @@ struct MessageQuery {
   }
 };
 
-// The only cell of a row that says why a query has failed.
+// The only cell of an error row, which says why the query failed.
 inline constexpr std::string_view kQueryError = "query_error";
 
 struct ShardQuery {
   QueryKind kind = QueryKind::queues;
-  std::string vhost;                 // empty: all
+  std::string vhost;  // empty for all vhosts
   std::vector<std::string> columns;  // existing columns only
   std::vector<QueueTransfer> transfers = {};
-  QueueId queue = {};            // for `verification`; for `consumers` and `problems`: only of this queue; none: all
+  QueueId queue = {};  // the queue to verify; also restricts `consumers` and `problems` to one queue if set
   std::uint32_t timeout_ms = 0;  // time limit of a comparison or of browsing
-  std::string name = {};         // of the only queue or connection; empty: all
-  // An account (access::Principal): only its connections or totals; empty: all. For `job_start`: its author.
+  std::string name = {};  // if not empty, only the queue or connection with this name
+  // If not empty, only the connections or totals of this account (access::Principal). For `job_start`, the job's
+  // author.
   std::string user = {};
   std::string reason = {};  // for `closing`: sent to the clients
-  // With samples, a counter is a list: its present value and the samples.
+  // If samples are requested, each counter is a list: its current value, followed by the samples.
   SampleRanges samples = {};
-  // For `queues`: only these, with their partitions. Only their owners are queried, and the sort key of a row is the id
-  // of its queue.
+  // Restricts `queues` to these queues and their partitions. Only their owners are queried, and each row's sort key is
+  // its queue id.
   std::vector<QueueId> only = {};
   MessageQuery messages = {};
   bool is_of_any_backend = false;  // `user` is a name, and external users of that name count too
-  // For the totals of a user whose permissions the catalog does not have: the vhosts that it may open, ascending.
+  // For the totals of a user whose permissions are not in the catalog: the query lists the vhosts that the user may
+  // access, in ascending order.
   bool lists_vhosts = false;
   std::vector<VhostId> vhosts = {};
-  // Sorted. Only the connections, channels, exchanges or vhosts with these names need a row; empty: all. A node of the
-  // previous release returns all rows.
+  // If not empty, only the connections, channels, exchanges or vhosts with these names need a row. Sorted. A node of
+  // the previous release ignores this and returns all rows.
   std::vector<std::string> names = {};
 
   bool includes(std::string_view object) const {
@@ -188,18 +194,19 @@ inline constexpr std::string_view kTransferredQueue = "queue";
 inline constexpr std::string_view kTransferTarget = "to";
 inline constexpr std::string_view kWasTransferred = "moved";
 
-// For a consumer of a queue with a single active consumer: the queue's id. Its owner knows the consumer that is active,
-// by its consumer_key().
+// In the row of a consumer of a single-active-consumer queue: the queue's id. The queue's owner identifies the active
+// consumer by its consumer_key().
 inline constexpr std::string_view kSingleActiveQueue = "single_active_queue";
 inline constexpr std::string_view kActiveConsumer = "active_consumer";
 
 struct Row {
-  std::string sort_key;  // sort key
+  std::string sort_key;
   JsonMap cells;         // by column, in the requested order
 };
 using Rows = std::vector<Row>;
 
-// The encoding between nodes: numbered fields. Returns none for malformed input; unknown columns become empty cells.
+// Queries are sent between nodes as numbered fields. Decoding returns nullopt for malformed input. Unknown columns
+// become empty cells.
 std::string encode_query(const ShardQuery& query);
 std::optional<ShardQuery> decode_query(std::string_view bytes);
 // Rows are JSON, because their cells are parts of the response to the operator.

@@ -8,13 +8,13 @@
 
 namespace warren::manage {
 
-// Each part of the items is sorted when it is added. take() merges the parts.
+// A merge sort in steps: add() sorts each batch of items, and take() merges the batches.
 template <class Item, class Less>
 class SortedRuns {
  public:
   explicit SortedRuns(Less less) : less_(std::move(less)) {}
 
-  // `needed`: how often take() will be called at most; further items are dropped.
+  // Adds a batch. `needed`: the maximum number of take() calls; items beyond that are dropped.
   void add(std::vector<Item> items, std::size_t needed) {
     if (items.size() > needed) {
       std::partial_sort(items.begin(), items.begin() + static_cast<std::ptrdiff_t>(needed), items.end(), less_);
@@ -30,7 +30,7 @@ class SortedRuns {
   bool empty() const { return runs_.empty(); }
   void clear() { runs_.clear(); }
 
-  // Removes the first item. Requires: !empty().
+  // Removes and returns the smallest item. Requires: !empty().
   Item take() {
     std::pop_heap(runs_.begin(), runs_.end(), comes_later());
     Run& run = runs_.back();

@@ -8,22 +8,22 @@
 
 namespace warren::manage {
 
-struct TextContinues {};  // another step follows; other work of the node may come first, and the text so far is sent
+struct TextContinues {};  // more follows; the text so far is sent, and the node may do other work first
 struct TextEnds {};
-// The next step with the rows of this query.
+// Asks the driver to run this query and pass its rows to the next step.
 struct TextQuery {
   ShardQuery query;
-  bool local_only = false;  // otherwise of all running nodes
+  bool local_only = false;  // if false, all running nodes are queried
 };
-// An error is possible only before the first text.
+// The outcome of one step. An error is possible only before any text has been produced.
 using TextProgress = std::variant<TextContinues, TextEnds, TextQuery, AdminError>;
 
 class TextSource {
  public:
   virtual ~TextSource() = default;
-  // Appends the next part of the text, if there is one already. Takes about a millisecond. `rows`: of the query that
-  // the previous step returned. No further step follows TextEnds or an error. The client decides how soon the next step
-  // follows, and may leave out the rest.
+  // Appends the next part of the text, if one is ready. Takes about a millisecond. `rows`: the result of the query that
+  // the previous step returned. Not called again after TextEnds or an error. The client sets the pace, and may abandon
+  // the text.
   virtual TextProgress step(Rows rows, const AdminContext& context, std::string& text) = 0;
 };
 

@@ -1,8 +1,8 @@
-// Finds the definitions that a node gives up when it loses a split brain (docs/internals/two-node-split.md).
+// Finds the definitions that a node discards when it loses a split brain (docs/internals/two-node-split.md).
 //
-// Two catalogs alone do not show which side has changed a definition. So a node records a *baseline* before it
-// continues alone. Without one, as on a node that has only followed the losing side, every difference counts as its
-// own.
+// Two catalogs alone do not show which side changed a definition, so a node records a *baseline* before it continues
+// alone. Without a baseline, as on a node that only followed the losing side, every difference counts as the loser's
+// change.
 #pragma once
 
 #include <cstddef>
@@ -16,11 +16,11 @@
 namespace warren::manage {
 
 struct Baseline {
-  std::uint64_t generation = 0;  // of the catalog; see broker::GenerationHistory::current()
+  std::uint64_t generation = 0;  // the catalog's generation; see broker::GenerationHistory::current()
   QueueId last_queue = {};
   ExchangeId last_exchange = {};
   std::uint64_t last_binding = 0;
-  // Of the names and contents of the definitions that have no ids, such as users and policies; ascending.
+  // Sorted digests of the name and content of each definition that has no id, such as users and policies.
   std::vector<std::uint64_t> digests = {};
 
   template <class Self, class Visitor>
@@ -44,13 +44,13 @@ struct Side {
 struct DiscardedDefinitions {
   static constexpr std::size_t kUndoneMax = 1000;
 
-  std::string file = {};  // for import_definitions: what only the loser has, or has changed; empty: there is nothing
+  std::string file = {};  // a definitions file with what the loser added or changed; empty if there is nothing
   // The loser's deletions and replacements, as phrases: "deletion of user 'bob'". Users come first.
   std::vector<std::string> undone = {};
   std::size_t undone_count = 0;  // including those beyond kUndoneMax
 };
 
-// Visits every definition of both sides. `baseline` may be null.
+// Compares the two sides, visiting every definition of both. `baseline` may be null.
 DiscardedDefinitions find_discarded_definitions(const Side& loser, const Side& winner, const Baseline* baseline);
 
 }  // namespace warren::manage

@@ -1,4 +1,4 @@
-// Checks that a JSON object is a definitions file for the place into which it is imported.
+// Checks that a JSON object is a definitions file that fits its import target: the whole cluster, or one vhost.
 #pragma once
 
 #include <span>
@@ -11,11 +11,12 @@ namespace warren::manage {
 
 struct DefinitionList {
   std::string_view name;
-  bool in_vhost = false;  // files for one vhost have it too
+  bool in_vhost = false;  // the list also occurs in files for a single vhost
 };
 
-// Returns why the file must be refused; empty: it may be imported. A file without definitions is refused, unless a
-// broker has exported it. With `is_for_one_vhost`, so is a file with users, vhosts or the contents of several vhosts.
+// Returns why the file must be refused, or an empty string if it may be imported. A file without definitions is
+// refused, unless a broker has exported it. With `is_for_one_vhost`, so is a file with users, vhosts or the contents of
+// several vhosts.
 std::string check_scope(const JsonMap& file, std::span<const DefinitionList> lists, bool is_for_one_vhost);
 
 }  // namespace warren::manage

@@ -1,4 +1,4 @@
-// Reads a definitions file of RabbitMQ 3.8 to 4.x into catalog commands.
+// Converts a definitions file from RabbitMQ 3.8 to 4.x into catalog commands.
 #pragma once
 
 #include <cstddef>
@@ -23,19 +23,19 @@ class Registry;
 
 namespace warren::manage {
 
-// Commands of one stage do not depend on each other; they may depend on every earlier stage. The limits of vhosts
-// follow their queues, which may be more than a limit allows. Shovels and federation come last, because they would
-// declare missing queues and exchanges themselves.
+// Commands of one stage do not depend on each other; they may depend on every earlier stage. Vhost limits come after
+// the queues, because a file may contain more queues than its limit allows. Shovels and federation come last, because
+// they would declare missing queues and exchanges themselves.
 enum class ImportStage : std::uint8_t { users, vhosts, settings, exchanges, queues, bindings, limits, links };
 inline constexpr std::size_t kImportStages = 8;
 
 struct ImportCommand {
   ImportStage stage = ImportStage::users;
-  // The vhost of an exchange, queue or binding. It may not exist yet, so the command lacks its id. Empty for other
-  // commands, which have the name.
+  // The vhost name of an exchange, queue or binding. The vhost may not exist yet, so the command lacks its id. Empty
+  // for other commands, which contain the name themselves.
   std::string vhost = {};
   broker::Command command = {};
-  bool is_balanced = false;  // a queue without a locator of its own goes to the node that has the fewest
+  bool is_balanced = false;  // a queue without its own locator is placed on the node with the fewest queues
 };
 
 struct ImportContext {
@@ -43,17 +43,18 @@ struct ImportContext {
 
   const broker::Catalog& catalog;
   std::uint32_t salt = 0;  // random, for passwords in clear text
-  // The file is for one vhost and does not name it: import it into this one, which exists. Empty: a file for all
-  // vhosts.
+  // The existing vhost into which a single-vhost file is imported. Empty if the file covers all vhosts.
   std::string_view only = {};
-  std::string_view user = {};  // of the HTTP API, who gets all permissions in the new vhosts; empty: none
-  const registry::Registry* node_registry = nullptr;  // null: its definitions are not compared with a state or limits
+  std::string_view user = {};  // the HTTP API user, if any, who is granted all permissions in new vhosts
+  // If null, registry definitions are not checked against state or limits.
+  const registry::Registry* node_registry = nullptr;
   bool is_balanced = false;                           // see ImportCommand
   const AdminRules& rules = kNoAdminRules;
-  InvalidHandler on_invalid = {};  // not null: gets every invalid definition, and the commands must not be used
+  InvalidHandler on_invalid = {};  // if set, called for every invalid definition; the commands must then not be used
 };
 
-// Reads a file in steps, so that no client waits. Only step() reads the node's state: another thread may do the rest.
+// Reads a definitions file in steps, so that clients are not delayed. Only step() reads the node's state; the other
+// methods may run on another thread.
 class ImportReader {
  public:
   // Requires: catalog, registry and rules outlive the reader.
@@ -62,15 +63,15 @@ class ImportReader {
   ImportReader(const ImportReader&) = delete;
   ImportReader& operator=(const ImportReader&) = delete;
 
-  // Must come first.
+  // Parses the JSON. Must be called before any other method.
   void parse();
   // Reads some definitions. Returns false after the last one, or after an error.
   bool step();
-  // The calls that follow the commands (registry_import.hpp). Requires: it is directly before take_result().
+  // Returns the registry calls to run after the commands (registry_import.hpp). Call it directly before take_result().
   std::deque<registry::Call> take_registry_calls();
   // Describes what the commands will do. Requires: step() has returned false.
   ImportReport take_report();
-  // As read_definitions(). Frees the file. Requires: step() has returned false.
+  // Returns the same result as read_definitions(), and frees the file. Requires: step() has returned false.
   Result<std::vector<ImportCommand>, std::string> take_result();
 
  private:

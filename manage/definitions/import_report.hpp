@@ -12,15 +12,15 @@ namespace warren::manage {
 
 class ImportReport {
  public:
-  // Further warnings are only counted.
+  // Warnings beyond this number are counted but not stored.
   static constexpr std::size_t kWarningsMax = 1000;
 
-  // `list`: the key in the file, such as "queues".
+  // Counts one definition. `list`: its key in the file, such as "queues".
   void count(std::string_view list, bool has_existed);
-  // For a definition that is not in effect as the file has it. The text names it and the reason.
+  // Records that a definition does not take effect as written. `text` names the definition and the reason.
   void warn(std::string text);
 
-  // Returns the warnings. Beyond the limit, a last one counts the rest.
+  // Returns the warnings. If some were dropped, a final entry says how many.
   std::vector<std::string> warnings() const;
   // Returns "created", "replaced" and "existing" (left as they are), which have a count for each list, and "warnings".
   JsonMap to_map() const;

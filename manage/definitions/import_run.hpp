@@ -26,29 +26,30 @@ struct ImportPlacement {
 
 class ImportRun {
  public:
-  // Unfinished proposals at the same time. One commit can cover all of them.
+  // The maximum number of concurrent proposals. They can all share one commit.
   static constexpr std::size_t kPendingMax = 64;
-  // Commands that one take() visits, with those that have nothing to do.
+  // The maximum number of commands that one take() examines, including those that it skips.
   static constexpr std::size_t kVisitedMax = 500;
 
   ImportRun(std::vector<ImportCommand> commands, ImportPlacement placement, std::uint64_t seed,
             ImportReport report = {});
 
-  // Returns the commands to propose now; each needs a call of on_reply(). Later stages wait for earlier ones. There may
-  // be none although nothing is pending: call again until is_finished().
+  // Returns the commands to propose now; each needs a call of on_reply(). Later stages wait for earlier ones. The
+  // result may be empty even if nothing is pending: call again until is_finished().
   std::vector<broker::Command> take(const broker::Catalog& catalog);
-  // After an error, only the limits of vhosts follow, which the import may have lifted.
+  // Records the reply to one command. After an error, only vhost limits are still proposed, since the import may have
+  // lifted them.
   void on_reply(const std::optional<broker::ClientError>& error);
-  // Stops the import. Only the first reason counts.
+  // Stops the import. Only the first reason is kept.
   void fail(const std::string& reason);
 
   bool is_waiting() const { return pending_ != 0; }
   bool is_finished() const { return pending_ == 0 && next_ == commands_.size(); }
   // Whether an error has stopped the import. The commands before it stay in effect.
   bool has_stopped() const { return !error_.empty(); }
-  // Why the import stopped, or is not in effect on every node; empty: no error.
+  // Why the import stopped or has not taken effect on every node. Empty if there was no error.
   const std::string& error() const { return has_stopped() ? error_ : partial_; }
-  // With the warnings about the commands so far (see warning_about()).
+  // The report, including the warnings about the commands so far (see warning_about()).
   const ImportReport& report() const { return report_; }
 
  private:
@@ -60,16 +61,16 @@ class ImportRun {
   Rng rng_;
   std::size_t next_ = 0;
   std::size_t pending_ = 0;
-  ImportStage stage_ = ImportStage::users;  // of the pending commands
+  ImportStage stage_ = ImportStage::users;  // the stage of the pending commands
   ShardIndex next_shard_ = 0;
-  std::vector<NodeId> proposed_owners_;  // of the pending declarations of queues, the oldest first
+  std::vector<NodeId> proposed_owners_;  // the owners of pending queue declarations, oldest first
   std::string error_;
   std::string partial_;  // see ClientError::Cause::not_everywhere
   ImportReport report_;
 };
 
 // Some definitions are stored for the tools that read them, but Warren does not run them. Returns a sentence for the
-// operator if the command stores such a definition; otherwise an empty text.
+// operator if the command stores such a definition; otherwise an empty string.
 std::string warning_about(const broker::Command& command);
 
 }  // namespace warren::manage

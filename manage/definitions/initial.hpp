@@ -25,7 +25,7 @@ Result<std::vector<broker::Command>, std::string> initial_definitions(const std:
                                                                       const AdminRules& rules = kNoAdminRules);
 
 // Returns the requests that import the files into a running cluster, in this order. With `skip_if_unchanged` the last
-// one stores the hash of the files, and there are none if the catalog has that hash.
+// request stores the hash of the files, and no requests are returned if the catalog already contains that hash.
 std::vector<OperationRequest> import_requests(const std::vector<DefinitionsFile>& files, bool skip_if_unchanged,
                                               const broker::Catalog& catalog);
 

@@ -1,4 +1,4 @@
-// Finds the lines of the definitions in a file, for errors. The JSON library does not keep them.
+// Finds the line numbers of definitions in a file, for error messages. The JSON library does not keep them.
 #pragma once
 
 #include <cstddef>
@@ -10,12 +10,12 @@
 
 namespace warren::manage {
 
-// Reads a JSON object whose values are lists. Its results have a meaning only if the text is valid JSON.
+// Scans a JSON object whose values are lists. The results are meaningful only if the text is valid JSON.
 class LineIndex {
  public:
   // Reads the next part of the text.
   void write(std::string_view part);
-  // The line, counted from 1, in which an element of a list begins; 0: unknown.
+  // Returns the 1-based line on which an element of a list begins, or 0 if it is unknown.
   std::uint32_t line_of(std::string_view list, std::size_t element) const;
 
  private:

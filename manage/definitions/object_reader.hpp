@@ -15,31 +15,31 @@
 
 namespace warren::manage {
 
-// Reads leniently, as RabbitMQ does: a flag may be the text "true", and a number may be text. After the first error the
-// values that it returns have no meaning. Requires: the value outlives it.
+// Reads fields leniently, as RabbitMQ does: a boolean may be the string "true", and a number may be a string. After the
+// first error, the returned values are meaningless. Requires: the JSON value outlives the reader.
 class ObjectReader {
  public:
-  // `kind` is what the object is: "queue".
+  // `kind` names the object's type in error messages, such as "queue".
   ObjectReader(const JsonValue& value, std::string_view kind);
 
   bool has(std::string_view name) const { return find(name) != nullptr; }
-  // Fails if the field is missing or no text.
+  // Returns a string field. Fails if the field is missing or not a string.
   std::string text(std::string_view name);
-  // The fallback for a missing field, and for null.
+  // Returns `fallback` if the field is missing or null.
   std::string text(std::string_view name, std::string_view fallback);
   bool flag(std::string_view name, bool fallback);
   std::int64_t number(std::string_view name, std::int64_t fallback);
-  // Empty for a missing field.
+  // Returns an empty table if the field is missing.
   amqp::Table table(std::string_view name);
   const JsonMap& map(std::string_view name);
-  // A list of texts, or one text with commas in between. Empty for a missing field.
+  // Reads a list of strings or one comma-separated string. Returns an empty list if the field is missing.
   std::vector<std::string> words(std::string_view name);
-  // Null for a missing field.
+  // Returns a null value if the field is missing.
   const JsonValue& value(std::string_view name) const;
 
-  // Only the first error counts.
+  // Records an error. Only the first one is kept.
   void fail(std::string_view reason);
-  // "queue 'q' in vhost 'v': reason"; empty: no error yet.
+  // The first error, such as "queue 'q' in vhost 'v': reason". Empty if there was none.
   const std::string& error() const { return error_; }
 
  private:
@@ -47,23 +47,23 @@ class ObjectReader {
   const JsonValue* find(std::string_view name) const;
   void fail_type(std::string_view name, std::string_view expected);
 
-  const JsonMap* fields_;  // null: there are none
+  const JsonMap* fields_;  // null if the value has no fields
   std::string_view kind_;
   std::string error_;
 };
 
-// A text of at least one byte.
+// Reads a field that must be a non-empty string of at most `bytes_max` bytes.
 std::string read_name(ObjectReader& object, std::string_view field,
                       std::size_t bytes_max = warren::limits::kShortStringBytesMax);
-// The field "name" of a queue or exchange, which must have no line break.
+// Reads the "name" field of a queue or exchange, which must not contain a line break.
 std::string read_resource_name(ObjectReader& object);
-// A valid regular expression.
+// Reads a field that must be a valid regular expression.
 std::string read_pattern(ObjectReader& object, std::string_view field);
-// None: it is absent or negative.
+// Returns nullopt if the limit is absent or negative.
 std::optional<std::uint32_t> read_limit(ObjectReader& limits, std::string_view name);
 broker::PolicyDefinition read_policy_fields(ObjectReader& fields, broker::PolicyKind kind, std::string name);
 
-// Records the result of a check of the broker.
+// Fails the object if a broker check has returned an error.
 inline void fail_if(ObjectReader& object, const std::optional<broker::ClientError>& error) {
   if (error) object.fail(error->text);
 }

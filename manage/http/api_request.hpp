@@ -20,36 +20,38 @@ using QueryParameters = std::map<std::string, std::string, std::less<>>;
 struct ApiCaller {
   std::string user;
   bool sees_all_clients = false;                     // otherwise only the user's own connections
-  std::optional<std::set<std::string>> vhosts = {};  // none: all. If the path has a vhost, at most that one
-  std::string_view auth_backend = {};  // as in the column of that name: users of two backends may share a name
+  // The visible vhosts, or nullopt for all; if the path names a vhost, at most that one.
+  std::optional<std::set<std::string>> vhosts = {};
+  // The backend that authenticated the user; users of two backends may share a name.
+  std::string_view auth_backend = {};
 };
 
 struct ApiRequest {
   const Route* route = nullptr;
   JsonMap path = {};            // the arguments in the path
-  QueryParameters query = {};   // after '?'
-  std::string query_text = {};  // the same, for parameters that occur several times
+  QueryParameters query = {};  // the parameters after '?'
+  std::string query_text = {};  // the raw query string, for parameters that occur several times
   JsonMap body = {};
-  std::string text = {};     // instead, for routes that take a text
-  std::string vhost = {};    // of the header x-vhost: lists show this vhost only; empty: all
-  RequestUserPtr user = {};  // null before the login
+  std::string text = {};  // the raw body, for routes that take text instead of a JSON object
+  std::string vhost = {};  // from the x-vhost header: if not empty, lists show only this vhost
+  RequestUserPtr user = {};  // null before authentication
   ApiCaller caller = {};
-  WallSeconds now_s = 0;                     // when the request came
+  WallSeconds now_s = 0;  // when the request arrived
   bool existed = false;                      // the object of a PUT exists already
-  bool creates_only = false;                 // of the header "If-None-Match: *": a PUT must not replace an object
-  std::optional<HttpResponse> refusal = {};  // the user may not make this request
+  bool creates_only = false;  // "If-None-Match: *" was sent: a PUT must not replace an object
+  std::optional<HttpResponse> refusal = {};  // set if the user may not make this request
   std::string login_token = {};              // for Route::issues_token, if the request has a password
-  WallSeconds login_end_s = 0;               // of the request's cookie; zero: it has a password
+  WallSeconds login_end_s = 0;  // when the request's login cookie expires; 0 if the request used a password
 };
 
-// `text`: "a=1&b=x%20y". Invalid escapes are kept.
+// Parses a query string such as "a=1&b=x%20y". Invalid escapes are kept as they are.
 QueryParameters parse_query(std::string_view text);
 
 // Reads a body, which may be empty or null. The error is a response with status 400.
 Result<JsonMap, HttpResponse> parse_body(std::string_view text);
 
-// Reads the body of a request as its route wants it. A route that takes a text accepts forms too: then the text is that
-// of the field `file`, and the body has the other fields. Returns the response to an invalid body.
+// Parses a request's body in the format that its route expects. A route that takes text also accepts a form: the field
+// `file` becomes the text, and the other fields the body. Returns an error response if the body is invalid.
 std::optional<HttpResponse> read_body(ApiRequest& request, std::string_view content_type, std::string body);
 
 // The typed arguments of the route's operation: from the route's preset, the path, the body and, for booleans, the

@@ -9,32 +9,32 @@
 
 namespace warren::manage {
 
-// The value at "a.b"; null if it is absent.
+// Returns the value at a dotted path such as "a.b", or null if it is absent.
 const JsonValue* find_at(const JsonMap& object, std::string_view path);
 // Whether the value at a path, such as "messages_details.rate", is computed from the field.
 bool needs_field(std::string_view path, std::string_view field);
 
-// Convert cells that have JSON text: an object, or any value.
+// Parse cells that contain JSON text: an object, or any value.
 JsonValue parsed_json(const JsonValue& text);
 JsonValue parsed_value(const JsonValue& text);
 
-// Whether one value comes before the other. Null is an absent value, which counts as zero.
+// Whether `a` sorts before `b`. A null pointer is an absent value, which counts as zero.
 bool is_less(const JsonValue* a, const JsonValue* b);
-// The row with the names of the API. Without columns, the row as it is.
+// Converts a row to an object with the API's field names. If `columns` is empty, returns the row unchanged.
 JsonMap api_object(ColumnSpecs columns, const JsonMap& row);
-// The columns that have fields, each once.
+// Returns the names of the columns that map to API fields, without duplicates.
 std::vector<std::string> columns_of(ColumnSpecs columns);
-// The rows that the caller may see and that have the values in the path, with the names of their fields.
+// Converts the rows that match the request's path and are visible to the caller to API objects.
 JsonList api_objects(const ApiRequest& request, const JsonList& rows);
-// Whether a row has the values in the path, but the caller may not see it.
+// Whether the request's path matches a row that the caller may not see.
 bool selects_hidden_rows(const ApiRequest& request, const JsonList& rows);
 
-// Sorts by the parameter `sort`; by default the order stays.
+// Sorts by the query parameter `sort`. Keeps the order if it is absent.
 void sort_objects(JsonList& objects, const QueryParameters& query);
 // Keeps only the values that the parameter `columns` names.
 void select_columns(JsonList& objects, const QueryParameters& query);
-// One page with its numbers, as the parameters `page`, `page_size`, `name` and `use_regex` say. Requires: there is a
-// parameter `page`.
+// Returns the page that the parameters `page`, `page_size`, `name` and `use_regex` select, with its pagination fields.
+// Requires: the parameter `page` is present.
 Result<JsonMap, AdminError> page_of(JsonList objects, const QueryParameters& query);
 
 }  // namespace warren::manage

@@ -14,9 +14,9 @@ struct BasicCredentials {
   Secret password;
 };
 
-// Reads the value of an Authorization header. Returns none if it is invalid or not of the Basic scheme.
+// Parses an Authorization header. Returns nullopt if it is invalid or does not use the Basic scheme.
 std::optional<BasicCredentials> decode_basic_credentials(std::string_view header);
-// Does the same for the scheme Bearer (RFC 6750, 2.1). The token is the password of a user without a name.
+// Parses a Bearer header (RFC 6750, 2.1). The token is returned as the password, with an empty user name.
 std::optional<BasicCredentials> decode_bearer_token(std::string_view header);
 std::string encode_basic_credentials(const BasicCredentials& credentials);
 

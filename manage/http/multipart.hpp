@@ -1,4 +1,4 @@
-// Forms that browsers send with files (RFC 7578).
+// Parses multipart/form-data, which browsers use to upload files (RFC 7578).
 #pragma once
 
 #include <map>
@@ -11,10 +11,10 @@ namespace warren::manage {
 
 using FormFields = std::map<std::string, std::string, std::less<>>;
 
-// Whether the body of this type is such a form.
+// Whether the content type is multipart/form-data.
 bool is_form(std::string_view content_type);
-// Returns the content of each field by its name; the last of several equal names wins. The error is text for people.
-// Requires: is_form().
+// Returns the content of each field by name; the last of several equal names wins. The error is a human-readable
+// message. Requires: is_form().
 Result<FormFields, std::string> read_form(std::string_view content_type, std::string_view body);
 
 }  // namespace warren::manage

@@ -12,12 +12,12 @@
 
 namespace warren::manage {
 
-// The times for the parameters `lengths_age` and `lengths_incr`, `msg_rates_age`, ... A kind without them gets two
-// samples, for the rate of the last interval. The error says which parameter is invalid.
+// Returns the sample times requested by the parameters `lengths_age`, `lengths_incr`, `msg_rates_age` and so on. A
+// class without parameters gets two samples, for the rate of the last interval. The error names the invalid parameter.
 Result<SampleRanges, std::string> sample_ranges(const ApiRequest& request);
 
-// Replaces samples by the value of their counter and an object "..._details" with its rate. Counters without samples
-// are constant.
+// Replaces each sampled counter with its current value and a "..._details" object that contains its rate. Counters
+// without samples are treated as constant.
 class CounterDetails {
  public:
   explicit CounterDetails(const ApiRequest& request);
@@ -31,10 +31,10 @@ class CounterDetails {
   void add(JsonMap& object, std::string_view name, Range range, bool constants_too) const;
 
   SampleRanges ranges_;
-  std::vector<Range> requested_;  // for which samples are shown
+  std::vector<Range> requested_;  // the ranges whose samples the response includes
 };
 
-// Like respond_value(), with details.
+// Like respond_value(), but adds the "..._details" objects.
 HttpResponse respond_with_details(const ApiRequest& request, const AdminResult& result);
 
 }  // namespace warren::manage

@@ -1,4 +1,4 @@
-// Responses to the results of operations.
+// Converts the results of operations to HTTP responses.
 #pragma once
 
 #include "manage/http/api_request.hpp"
@@ -8,26 +8,25 @@ namespace warren::manage {
 
 HttpResponse json_response(JsonValue value);
 
-// With the status that fits the error.
+// Returns an error response with the HTTP status that fits the error.
 HttpResponse failure_response(const AdminError& error);
 
 // For Route::without_vhost: status 400, and status 200 with an empty list.
 HttpResponse vhost_is_invalid();
 HttpResponse empty_list();
 
-// The value alone, or status 204 if there is none.
+// Responds with the result as JSON, or with status 204 if there is none.
 HttpResponse respond_value(const ApiRequest& request, const AdminResult& result);
-// Status 201 if the object is new, else 204.
+// Responds with status 201 if the object is new, otherwise 204.
 HttpResponse respond_put(const ApiRequest& request, const AdminResult& result);
 // Like respond_put(), but an unknown user gets status 400.
 HttpResponse respond_permission(const ApiRequest& request, const AdminResult& result);
 // Like respond_value(), but an unknown user gets status 400.
 HttpResponse respond_user_limit(const ApiRequest& request, const AdminResult& result);
-// The line of the control socket, for warrenctl.
+// Responds with the result in the control socket's format, for warrenctl.
 HttpResponse respond_operation(const ApiRequest& request, const AdminResult& result);
 
-// The rows as objects of the API, which the parameters of the request filter, sort, divide into pages and reduce to
-// some columns.
+// Responds with the rows as API objects, applying the request's filter, sort, page and column parameters.
 HttpResponse respond_list(const ApiRequest& request, const AdminResult& result);
 // Like respond_list(), but without pages.
 HttpResponse respond_plain_list(const ApiRequest& request, const AdminResult& result);
@@ -35,29 +34,30 @@ HttpResponse respond_plain_list(const ApiRequest& request, const AdminResult& re
 HttpResponse respond_found_list(const ApiRequest& request, const AdminResult& result);
 // Like respond_plain_list(), but with status 401 if the path selects connections or channels of another user.
 HttpResponse respond_own_list(const ApiRequest& request, const AdminResult& result);
-// The only row.
+// Responds with the result's only row.
 HttpResponse respond_row(const ApiRequest& request, const AdminResult& result);
-// The result, which is JSON text already.
+// Responds with a result that is already JSON text.
 HttpResponse respond_text(const ApiRequest& request, const AdminResult& result);
-// Definitions as JSON text, which a browser saves if the request has the parameter `download`.
+// Responds with a definitions file, which a browser saves if the request has the parameter `download`.
 HttpResponse respond_definitions(const ApiRequest& request, const AdminResult& result);
-// Status 204; after the form of a browser a redirect to the field `redirect`.
+// Responds with status 204 or, for a browser's form, with a redirect to the URL in the field `redirect`.
 HttpResponse respond_import(const ApiRequest& request, const AdminResult& result);
-// Status 204 whatever the result is.
+// Responds with status 204, ignoring the result's value.
 HttpResponse respond_done(const ApiRequest& request, const AdminResult& result);
-// Like respond_object(), but with all columns, empty texts instead of null, and status 401 for another user's.
+// Like respond_object(), but with all columns, empty strings instead of null, and status 401 for another user's
+// connection.
 HttpResponse respond_connection(const ApiRequest& request, const AdminResult& result);
-// Status 201 with the location of a binding, whose key is the result.
+// Responds with status 201 and the location of the new binding. The result is the binding's key.
 HttpResponse respond_binding(const ApiRequest& request, const AdminResult& result);
-// The end of the result of a check that needs several nodes.
+// The suffix of a health check's result if the check applies only to a cluster of several nodes.
 inline constexpr std::string_view kCheckDoesNotApply =
     "seems to be the only one in a single node cluster, the check does not apply";
-// {"status":"ok"}, with a reason if the check does not apply, or status 503 with the reason.
+// Responds with {"status":"ok"}, with a reason if the check does not apply, or with status 503 and the reason.
 HttpResponse respond_health(const ApiRequest& request, const AdminResult& result);
-// The only object that the path names, or status 404.
+// Responds with the single object that the path names, or with status 404.
 HttpResponse respond_object(const ApiRequest& request, const AdminResult& result);
-// An object with `consumer_details`, and without the counters of `rates_mode = detailed`, which Warren does not have:
-// the named lists are empty.
+// Respond with one object that includes `consumer_details`. The lists of `rates_mode = detailed`, which Warren does not
+// support, are empty.
 HttpResponse respond_queue(const ApiRequest& request, const AdminResult& result);
 HttpResponse respond_channel(const ApiRequest& request, const AdminResult& result);
 HttpResponse respond_exchange(const ApiRequest& request, const AdminResult& result);

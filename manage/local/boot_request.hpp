@@ -16,7 +16,7 @@ namespace warren::manage {
 
 struct ForgottenNode {
   NodeId id;
-  std::uint64_t incarnation = 0;  // of its last known process; the node is not removed if it has run again since
+  std::uint64_t incarnation = 0;  // its last known incarnation; the node is not removed if it has run again since
 };
 
 struct BootRequest {

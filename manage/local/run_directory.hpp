@@ -9,16 +9,16 @@
 
 namespace warren::manage {
 
-// "warren@" and the host name.
+// Returns "warren@" followed by the host name.
 std::string default_node_name();
 
 // Error kind of a node that is still recovering its data. warrenctl retries.
 inline constexpr const char* kStarting = "starting";
 
-// As std::getenv.
+// A function with the signature of getenv().
 using GetEnv = const char* (*)(const char* name);
 
-// The directories that may have nodes, in search order: only WARREN_RUN_DIR if it is set, otherwise /run/warren,
+// Returns the candidate run directories, in search order: only WARREN_RUN_DIR if it is set, otherwise /run/warren,
 // $XDG_RUNTIME_DIR/warren, /tmp/warren-UID.
 std::vector<std::string> run_directories(GetEnv environment);
 
@@ -26,10 +26,10 @@ std::vector<std::string> run_directories(GetEnv environment);
 // be writable by other ones.
 bool is_private(const std::string& directory);
 
-// The first directory that exists or can be created, and is writable; empty: none.
+// Returns the first candidate that is writable and exists or can be created, or an empty string if there is none.
 std::string make_run_directory(const std::vector<std::string>& candidates);
 
-// Whether the name is valid in a file name, and its socket path is not longer than sockets allow.
+// Whether the node name can be used in a file name, and its socket path fits the system's length limit.
 bool is_valid_node_name(std::string_view node);
 std::string socket_path(const std::string& directory, std::string_view node);
 std::string pid_path(const std::string& directory, std::string_view node);
@@ -44,13 +44,13 @@ void record_data_directory(const std::string& directory, std::string_view node, 
 // The data directories that were recorded in the run directory.
 std::vector<std::string> recorded_data_directories(const std::string& directory);
 
-// Returns none if the file does not exist or has no pid.
+// Returns nullopt if the file does not exist or contains no pid.
 std::optional<std::int64_t> read_pid(const std::string& path);
 // Writes the pid of this process. Returns false if that fails.
 bool write_pid(const std::string& path);
-// Removes the file if it has the pid of this process.
+// Removes the file if it contains this process's pid.
 void remove_own_pid(const std::string& path);
-// Whether the process runs. A zombie does not.
+// Whether the process is running. A zombie does not count.
 bool is_process_running(std::int64_t pid);
 
 }  // namespace warren::manage

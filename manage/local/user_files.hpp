@@ -1,4 +1,4 @@
-// Reads the files that users name, up to a limit.
+// Reads files that users specify, up to a size limit.
 #pragma once
 
 #include <cstddef>

@@ -11,7 +11,8 @@ namespace warren::manage {
 // The highest value of the argument "truncate".
 inline constexpr std::uint32_t kShownPayloadBytesMax = 1 << 20;
 
-// Reads the argument "headers": an object, or a text with "name=value" or an object. Empty without it.
+// Reads the argument "headers": an object, or a string that contains "name=value" or a JSON object. Returns an empty
+// table if the argument is absent.
 Result<amqp::Table, AdminError> read_headers(const JsonMap& arguments);
 
 // Reads the filter and the options count, after, truncate, rate and dry_run. Ages are relative to `now_s`.

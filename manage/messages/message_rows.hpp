@@ -16,10 +16,10 @@ namespace warren::manage {
 // Reads an object such as {"delivery_mode":2,"headers":{}}. Unknown names are ignored.
 Result<amqp::Properties, std::string> read_properties(const JsonMap& map);
 
-// The message of a basic.get-ok. Without `as_base64` only payloads that are no text are encoded.
+// Returns the cells of a message from basic.get-ok. Unless `as_base64` is set, only binary payloads are encoded.
 JsonMap message_cells(const AmqpReply& reply, bool as_base64);
 
-// A message that is still in its queue, with the same cells except "message_count".
+// Returns the same cells, except "message_count", for a message that is still in its queue.
 JsonMap message_cells(const broker::Message& message, bool redelivered, std::size_t payload_bytes);
 
 }  // namespace warren::manage

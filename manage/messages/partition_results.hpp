@@ -1,4 +1,4 @@
-// Combines the answers of owners to browsing and to jobs on messages. A partitioned queue has several owners.
+// Combines the results of browsing and of message jobs from the owners of a partitioned queue.
 #pragma once
 
 #include <cstddef>
@@ -8,15 +8,15 @@
 
 namespace warren::manage {
 
-// The cells of the only row, or the sum of the rows of one job. An error if no row has any.
+// Returns the cells of the only row, or the sum of the rows of one job. Returns an error if no row contains cells.
 AdminResult owners_result(Rows rows);
 // Adds up neighbouring rows of jobs with the same sort key.
 Rows merge_jobs(Rows rows);
 
-// The cursor of a message in a partition is "number:cursor", and "number:" is the start of the partition. Removes the
-// number from the argument "after", and returns it. None: it has none.
+// Removes the partition number from the argument "after" and returns it, or nullopt if there is none. A cursor in a
+// partitioned queue has the form "number:cursor"; "number:" is the start of the partition.
 std::optional<std::size_t> take_partition_cursor(JsonMap& arguments);
-// Browses the partitions in query.only one after the other, from number `from` on, until enough messages are found.
+// Browses the partitions in query.only in order, starting at number `from`, until enough messages are found.
 RequestStep browse_partitions(ShardQuery query, std::size_t from, const broker::Catalog& catalog);
 
 }  // namespace warren::manage

@@ -1,4 +1,4 @@
-// Explains how a message would be routed. The exchange types decide, as they do for a published message.
+// Explains how a message would be routed, using the same exchange code as a real publish.
 #pragma once
 
 #include <optional>
@@ -11,15 +11,15 @@ namespace warren::manage {
 
 struct RouteQuestion {
   std::string_view routing_key;
-  amqp::Table headers = {};     // encodable; CC and BCC add routing keys
-  std::string_view queue = {};  // bindings to other queues are left out; empty: none is
-  NodeId node = {};             // of the publisher
+  amqp::Table headers = {};  // must be encodable; CC and BCC add routing keys
+  std::string_view queue = {};  // if not empty, bindings to other queues are omitted
+  NodeId node = {};  // the node to which the publisher is connected
   std::uint64_t seed = 0;       // for exchanges that choose at random
 };
 
 // Returns "queues" (names), "bindings" (source, destination, destination_type, routing_key, arguments, matches,
-// reason), "omitted" (the number of bindings beyond the limit) and "message" (all of it as text). None: the route needs
-// too much work.
+// reason), "omitted" (the number of bindings beyond the limit) and "message" (all of it as text). Returns nullopt if
+// routing needs too much work.
 std::optional<JsonMap> explain_route(const broker::Catalog& catalog, const broker::Exchange& start,
                                      const RouteQuestion& question);
 

@@ -11,22 +11,22 @@
 
 namespace warren::manage {
 
-// The queues of one node.
+// Counts of the queues that have a replica on one node.
 struct NodeQueues {
-  // Its own ones, by what happens to them when it stops.
+  // The queues that the node owns, by what happens to them when it stops.
   std::size_t failing_over = 0;          // an in-sync mirror takes over
   std::size_t truncated = 0;             // a mirror that is not in sync may take over
-  std::size_t unavailable = 0;           // they wait for the node
-  std::size_t deleted = 0;               // transient and exclusive ones
-  std::size_t paused = 0;                // their other members are no majority
-  std::size_t incomplete_elsewhere = 0;  // of all these, the ones whose messages no other nodes have in full
+  std::size_t unavailable = 0;  // unavailable until the node returns
+  std::size_t deleted = 0;  // transient and exclusive queues
+  std::size_t paused = 0;  // the remaining members do not form a majority
+  std::size_t incomplete_elsewhere = 0;  // owned queues of which no other node stores all messages
 
   std::size_t mirrors = 0;
   std::size_t mirrors_in_sync = 0;
-  std::size_t members = 0;         // mirrors of queues with members, which keep their seats while the node is down
-  std::size_t only_mirrors = 0;    // no other mirror of their queues is in sync
+  std::size_t members = 0;  // replicas of queues with members; they remain members while the node is down
+  std::size_t only_mirrors = 0;  // mirrors that are their queue's only in-sync mirror
   std::size_t needed_members = 0;  // mirrors without which their queues have no majority
-  std::size_t last_replicas = 0;   // unmerged copies that may have messages which damage has taken from their queues
+  std::size_t last_replicas = 0;  // unmerged replicas that may hold messages which their queues lost to damage
 
   // The first few of the queues that make the node unsafe to stop, as queue_phrase() names them.
   std::vector<std::string> at_risk;
@@ -34,14 +34,14 @@ struct NodeQueues {
   std::size_t queues() const { return failing_over + truncated + unavailable + deleted + paused; }
 };
 
-// Has an entry for each member, and for former members that still own queues. Visits every queue.
+// Returns an entry for each member, and for former members that still own queues. Visits every queue.
 std::map<NodeId, NodeQueues> count_node_queues(const broker::Catalog& catalog);
 
-// "running", "maintenance", "not serving", "unresponsive" or "down", as the responding node sees it. Clients still
-// wait for an unresponsive node.
+// Returns "running", "maintenance", "not serving", "unresponsive" or "down", as the responding node sees it. Clients
+// still wait for an unresponsive node.
 std::string_view member_state(const MemberStatus& member);
 
-// Returns "node", "leader", "nodes", "timeline" and "message". `timeline`: maps of "time" and "text".
+// Returns a map with "node", "leader", "nodes", "timeline" and "message". `timeline`: maps of "time" and "text".
 // `names_queues`: the user may see the queues of all vhosts.
 JsonMap cluster_report(const ClusterStatus& cluster, const broker::Catalog& catalog, JsonList timeline,
                        bool names_queues);

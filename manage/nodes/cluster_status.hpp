@@ -6,7 +6,7 @@
 
 namespace warren::manage {
 
-// `lost_majority`: the catalog cannot say which nodes are down, so unreachable nodes count as not running.
+// `lost_majority`: the catalog cannot record which nodes are down, so unreachable nodes count as not running.
 ClusterStatus cluster_status(const cluster::MembershipView& view, bool lost_majority);
 
 // Returns one of kHealthNames. A node that is null or down counts as healthy, because health belongs to a process.

@@ -1,4 +1,4 @@
-// Finds out who holds the memory of a shard whose node is short of it, for the rule memory_holder of doctor.
+// Finds what is using a shard's memory when its node is short of memory, for the doctor rule memory_holder.
 #pragma once
 
 #include <cstddef>
@@ -13,14 +13,15 @@
 
 namespace warren::manage {
 
-// Sums by vhost, because a thousand small holders are as bad as a large one, and names the largest of each.
+// Sums memory use by vhost, since many small holders are as bad as one large one, and names each vhost's largest
+// holder.
 class MemoryHolders {
  public:
-  // The messages that a queue or mirror has in memory. A body that several queues share counts in each.
+  // Adds the in-memory messages of a queue or mirror. A body that several queues share counts for each of them.
   void add_queue(const broker::QueueDefinition& queue, std::uint64_t bytes);
-  // The memory that closing the connection would free. `name`: empty if the connection is on another node.
+  // Adds the memory that closing the connection would free. `name` is empty if the connection is on another node.
   void add_connection(VhostId vhost, const SessionRef& session, std::string_view name, std::uint64_t bytes);
-  // Reports each use by a vhost that reaches `bytes_min`, and its definitions likewise.
+  // Reports each vhost whose queues, connections or definitions use at least `bytes_min`.
   void report(const broker::Catalog& catalog, std::string_view node, std::uint64_t bytes_min,
               ProblemList& problems) const;
 
@@ -41,7 +42,7 @@ class MemoryHolders {
     std::map<SessionRef, Connection> each;
   };
 
-  // The text of the result completes the phrase "uses memory for".
+  // The returned problem's text completes the phrase "uses memory for".
   static Problem describe(const ConnectionUse& use, const broker::Catalog& catalog);
 
   std::map<VhostId, QueueUse> queues_;

@@ -9,10 +9,10 @@
 
 namespace warren::manage {
 
-// Counts as used, because monitoring tools take 0 used sockets for a missing value.
+// Added to the used sockets, because monitoring tools treat 0 as a missing value.
 inline constexpr std::uint64_t kListeningSockets = 1;
 
-// The cell with the parts of the node's memory, which has its own path in the HTTP API.
+// The cell with the node's memory breakdown, which has its own path in the HTTP API.
 inline constexpr std::string_view kMemoryParts = "memory";
 
 JsonMap node_cells(const ProcessStatus& process);

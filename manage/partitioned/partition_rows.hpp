@@ -9,23 +9,24 @@
 
 namespace warren::manage {
 
-// The row of a partition always has this cell, with its queue's id. A query that names it keeps the rows apart.
+// A cell in every partition's row: the id of its queue. If a query names this column, the rows are not merged.
 inline constexpr std::string_view kPartitionedQueue = "partitioned_queue";
-// It has its number too.
+// A cell in every partition's row: the partition number.
 inline constexpr std::string_view kPartitionNumber = "partition";
-// For queues: the identity of a partition's active consumer. For consumers: that of a consumer of a partitioned queue.
+// In a queue row, identifies a partition's active consumer. In a consumer row, identifies a partitioned queue's
+// consumer.
 inline constexpr std::string_view kConsumerIdentity = "consumer_identity";
-// For queues: what the owner of a partition waits for, as a list of texts.
+// In a queue row: what the partition's owner is waiting for, as a list of strings.
 inline constexpr std::string_view kPartitionWaits = "partition_waits";
 
 JsonValue active_identity(const QueueListing& listing);
 JsonValue partition_waits(const QueueListing& listing);
 
-// "0-99,200", for the ranges that the predicate selects.
+// Formats the slot ranges that the predicate selects, as in "0-99,200".
 std::string slots_text(const broker::SlotMap& slots, const std::function<bool(const broker::SlotRange&)>& is_wanted);
 
-// Replaces the rows of a queue's partitions by one with their sums, if they are the result of a query for queues. With
-// `is_complete`, a queue of which a partition in use has no row gets the state "degraded".
+// In the result of a query for queues, replaces the rows of each queue's partitions with one row of sums. With
+// `is_complete`, a queue gets the state "degraded" if the row of a partition in use is missing.
 void merge_partitions(const ShardQuery& query, const broker::Catalog& catalog, bool is_complete, Rows& rows);
 
 }  // namespace warren::manage

@@ -1,4 +1,5 @@
-// How far the copying of moving queues has come. The catalog knows only that a queue moves; its owner knows the rest.
+// The progress of copying queues that are moving. The catalog records only that a queue is moving; its owner knows
+// more.
 #pragma once
 
 #include <cstdint>
@@ -18,18 +19,18 @@ namespace warren::manage {
 inline constexpr std::string_view kCatchUps = "catch_ups";
 JsonValue catch_ups_cell(const QueueListing& listing);
 
-// The bytes are those of bodies, estimated from the average of the queue.
+// The progress of one move. Byte counts cover message bodies, and are estimated from the queue's average message size.
 struct MoveProgress {
   std::int64_t bytes_copied = 0;
   std::int64_t bytes_left = 0;
-  std::optional<std::int64_t> time_left_s = {};  // at the rate so far; none: too little is known yet
+  std::optional<std::int64_t> time_left_s = {};  // at the rate so far; nullopt until it can be estimated
 };
 
-// By the queue and the node that gets a copy. A move that is not being copied now has no entry.
+// Keyed by the queue and the node that receives a replica. A move that is not copying at present has no entry.
 using ProgressOfMoves = std::map<std::pair<QueueId, NodeId>, MoveProgress>;
 using MoveProgressHandler = std::function<RequestStep(const ProgressOfMoves& progress, const AdminContext& context)>;
 
-// Asks the owners of these queues, unless they cannot answer, and continues with `then`.
+// Asks the owners of these queues for their progress, skipping owners that cannot answer, and continues with `then`.
 RequestStep query_move_progress(const std::vector<QueueId>& moving, const AdminContext& context,
                                 MoveProgressHandler then);
 

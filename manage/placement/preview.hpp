@@ -16,19 +16,19 @@ namespace warren::manage {
 
 // The queues and partitions of one node, without exclusive ones.
 struct Share {
-  std::size_t replicas = 0;  // with those that it owns
+  std::size_t replicas = 0;  // includes the queues that the node owns
   std::size_t owned = 0;
-  // Parts of `owned`.
+  // The breakdown of `owned` by queue type.
   std::size_t quorum_queues = 0;
   std::size_t mirrored_queues = 0;
   std::size_t streams = 0;
 };
 
 struct PlanPreview {
-  std::vector<QueueId> moving;  // before the plan
+  std::vector<QueueId> moving;  // the queues that were already moving before the plan
   std::vector<cluster::PlannedMove> moves;
   std::vector<cluster::LayoutNode> nodes;
-  // Both are in the order of `nodes`. They count the moves in progress as complete.
+  // Both vectors are parallel to `nodes`, and count moves in progress as complete.
   std::vector<Share> shares_before;
   std::vector<Share> shares_after;
   // The queues that the plan cannot take away from a decommissioning node.
@@ -37,21 +37,21 @@ struct PlanPreview {
 
 using PreviewHandler = std::function<RequestStep(const PlanPreview& preview, const AdminContext& context)>;
 
-// Returns a request for nothing but decommissions, with the state of the nodes as this one sees it.
+// Returns a layout request that covers only decommissions, with the node states as this node sees them.
 cluster::LayoutRequest layout_request(const AdminContext& context);
 // Plans in steps, and continues with `then`.
 RequestStep preview_plan(cluster::LayoutRequest request, const AdminContext& context, PreviewHandler then);
 
-// The sizes that the catalog does not know. Queues and nodes that have not answered are missing.
+// Disk usage, which the catalog does not record. Queues and nodes that did not answer are missing.
 struct DiskUse {
-  std::map<QueueId, std::uint64_t> queue_bytes;  // of one copy; without empty queues
-  std::map<NodeId, std::uint64_t> room_bytes;    // until the disk alarm of the node
+  std::map<QueueId, std::uint64_t> queue_bytes;  // the size of one replica; empty queues are omitted
+  std::map<NodeId, std::uint64_t> room_bytes;  // space left before the node's disk alarm
 
   // The largest queues, in ascending order (broker::RebalanceDefinition).
   std::vector<QueueId> large_queues() const;
   std::uint64_t bytes_of(QueueId queue) const;
-  // Returns an error if a node has no room for the copies that it would get. It does not count those that it would
-  // lose, because they may go last.
+  // Returns an error if a node lacks room for the replicas that it would receive. Replicas that it would lose are not
+  // subtracted, because they may be removed last.
   std::optional<AdminError> check_room(const broker::Catalog& catalog, const PlanPreview& preview) const;
 };
 

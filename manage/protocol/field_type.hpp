@@ -12,8 +12,8 @@ enum class FieldKind : std::uint8_t {
   boolean,
   integer,
   number,
-  integer_or_text,  // the text stands for a number that is unknown, as in RabbitMQ
-  texts,            // a list of them
+  integer_or_text,  // a number, or a string if the number is unknown, as in RabbitMQ
+  texts,  // a list of strings
   object,
   json,  // any value
 };
@@ -25,18 +25,18 @@ struct FieldType {
   bool operator==(const FieldType&) const = default;
 };
 
-// The values of an argument that its handler accepts, if they are fewer than those of its ValueType. The handler checks
-// them itself, because its errors have the words of RabbitMQ.
+// The values that an argument's handler accepts, if narrower than its ValueType. The handler checks them itself, so
+// that its errors can use RabbitMQ's wording.
 struct AcceptedValues {
-  std::optional<FieldKind> kind = {};  // none: that of the ValueType
-  std::string_view words = {};         // separated by commas; empty: any text
+  std::optional<FieldKind> kind = {};  // if unset, derived from the ValueType
+  std::string_view words = {};  // the accepted strings, separated by commas; empty for any string
   std::optional<std::int64_t> least = {};
   std::optional<std::int64_t> most = {};
 };
 
-// `words`: "auto, base64"
+// Accepts only the comma-separated `words`, such as "auto, base64".
 constexpr AcceptedValues one_of(std::string_view words) { return {.words = words}; }
-// Both limits are accepted. Without `most`, there is no upper limit.
+// Accepts integers from `least` to `most`, inclusive. Without `most`, there is no upper limit.
 constexpr AcceptedValues integers_from(std::int64_t least, std::optional<std::int64_t> most = {}) {
   return {.kind = FieldKind::integer, .least = least, .most = most};
 }

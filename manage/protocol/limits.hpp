@@ -1,4 +1,4 @@
-// Limits of administration.
+// Limits on administrative requests.
 #pragma once
 
 #include <cstddef>
@@ -6,37 +6,37 @@
 
 namespace warren::manage::limits {
 
-// One request, except those that carry a file.
+// The maximum size of a request that does not carry a file.
 inline constexpr std::size_t kRequestBytesMax = 1 << 20;
-// A definitions file, or any other file that a command reads. The definitions of 100,000 queues with bindings take
-// about 30 MB. While it is read, the node needs several times as much memory, so only the owner of the control socket
-// may send it.
+// The maximum size of a definitions file, or of any other file that a command reads. The definitions of 100,000 queues
+// with bindings take about 30 MB. While it is read, the node needs several times as much memory, so only the owner of
+// the control socket may send it.
 inline constexpr std::size_t kDefinitionsBytesMax = 64 << 20;
-// A request with such a file, in which every quote and line end takes two bytes.
+// The maximum size of a request that carries such a file. Escaping doubles every quote and line break.
 inline constexpr std::size_t kFileRequestBytesMax = 2 * kDefinitionsBytesMax + kRequestBytesMax;
-// The messages of one request of a restore, and the size of its largest one, which fits in base64.
+// The maximum number of messages in one restore request, and the largest message that fits in one as base64.
 inline constexpr std::size_t kRestoredMessagesMax = 4096;
 inline constexpr std::size_t kRestoredMessageBytesMax = 46 << 20;
-// One response. A longer one becomes an error: the client can select fewer columns or one vhost.
+// The maximum size of a response. A longer one becomes an error; the client can select fewer columns or one vhost.
 inline constexpr std::size_t kResponseBytesMax = 256 << 20;
-// Requests of operators in progress at the same time. Those over HTTP have their own limits.
+// The maximum number of concurrent operator requests. HTTP requests have their own limits.
 inline constexpr std::size_t kPendingRequestsMax = 64;
-// JSON values in the body of an HTTP request, except in definitions.
+// The maximum number of JSON values in an HTTP request body, except in definitions.
 inline constexpr std::size_t kBodyValuesMax = 50'000;
-// Columns of one listing.
+// The maximum number of columns in one listing.
 inline constexpr std::size_t kColumnsMax = 80;
-// Queues that one query names.
+// The maximum number of queues that one query names.
 inline constexpr std::size_t kQueriedQueuesMax = 10'000;
-// Vhosts that a query lists. The totals of a user with more leave the rest out.
+// The maximum number of vhosts that a query lists. A user's totals omit any further vhosts.
 inline constexpr std::size_t kQueriedVhostsMax = 10'000;
-// Queues transferred by one request.
+// The maximum number of queues that one request transfers.
 inline constexpr std::size_t kTransfersMax = 1000;
-// Objects of a list that is not sent in parts, times the samples of each counter.
+// The limit on objects times samples per counter, for a list that is not streamed.
 inline constexpr std::size_t kSampledMax = 150'000;
 
-// Work of one step of a request on the thread of a shard, in units of WorkBudget: about 1 ms.
+// The work that one request step may do on a shard's thread, in WorkBudget units: about 1 ms.
 inline constexpr std::int64_t kStepUnits = 100'000;
-// More rows are sorted and converted on another thread.
+// Results with more rows than this are sorted and converted on another thread.
 inline constexpr std::size_t kShortRowsMax = 1000;
 
 // Time limit for the comparison of a queue with its mirrors.
@@ -44,8 +44,8 @@ inline constexpr int kVerifyTimeoutMax_ms = 600'000;
 
 static_assert(kRequestBytesMax < kDefinitionsBytesMax && kDefinitionsBytesMax < kResponseBytesMax);
 
-// The buffer from which Boost.Beast parses bounds each field of a header or trailer, for a longer one of which
-// Beast would throw, and the lines between the chunks of a body.
+// The size of Boost.Beast's parse buffer. It limits each header or trailer field (Beast would throw on a longer one),
+// and the lines between the chunks of a body.
 inline constexpr std::size_t kUnparsedHttpBytesMax = 64 << 10;
 
 }  // namespace warren::manage::limits

@@ -1,11 +1,11 @@
-// Names in RabbitMQ's definitions that have a meaning.
+// Names with a special meaning in RabbitMQ's definitions.
 #pragma once
 
 #include <string_view>
 
 namespace warren::manage {
 
-// The default exchange in paths: it has no name.
+// Stands for the default exchange, whose name is empty, in URL paths.
 inline constexpr std::string_view kDefaultExchangeName = "amq.default";
 
 }  // namespace warren::manage
@@ -24,7 +24,7 @@ inline constexpr std::string_view kClusterName = "cluster_name";
 inline constexpr std::string_view kClusterId = "internal_cluster_id";
 inline constexpr std::string_view kImportedHash = "imported_definition_hash_value";
 
-// The key of a definitions file that only Warren knows.
+// A key in definitions files that is specific to Warren.
 inline constexpr std::string_view kRegistryList = "registry";
 
 // Returns whether only the broker may declare queues and exchanges of that name.

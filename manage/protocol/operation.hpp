@@ -20,15 +20,15 @@ enum class RequiredTag : std::uint8_t { none, management, policymaker, monitorin
 // The state that the broker inside the process must have.
 enum class AppState : std::uint8_t { any, running, stopped };
 
-// The kind of data that an operation adds to the broker. As a publisher of AMQP is blocked, it fails while a node has
-// an alarm: for definitions that of the memory, for messages also that of the disk.
+// The kind of data that an operation adds to the broker. Just as alarms block AMQP publishers, adding definitions fails
+// during a memory alarm, and adding messages during a memory or disk alarm.
 enum class Adds : std::uint8_t { nothing, definitions, messages };
 
 // The type of the result.
 enum class ResultShape : std::uint8_t {
   nothing,         // null
   text,            // text
-  report,          // a map with text for people in "message"; warrenctl fails if it has "failed": true
+  report,  // a map with human-readable text in "message"; warrenctl fails if it contains "failed": true
   job,             // a row of list_message_jobs; warrenctl waits for the end of the job
   rows,            // a list of maps with the requested columns
   tables,          // a map from titles to such lists
@@ -38,14 +38,14 @@ enum class ResultShape : std::uint8_t {
 
 enum class Presence : std::uint8_t { required, optional, rest };  // rest: a list of all remaining arguments
 
-// The type of a value as the handler gets it. Text is converted to each type, since forms and command lines have no
-// other values; a value that cannot be converted ends the request before the handler.
+// The type in which the handler receives a value. Strings convert to every type, since forms and command lines contain
+// only strings. A value that cannot be converted fails the request before the handler runs.
 enum class ValueType : std::uint8_t {
   text,     // numbers and booleans become text
-  boolean,  // also every option without a value
-  integer,  // of 64 bits
-  list,     // of texts; "a, b" has two. Also every Presence::rest
-  object,   // an empty list or text is an empty object
+  boolean,  // also the type of every option that takes no value
+  integer,  // 64 bits
+  list,  // strings; "a, b" converts to two. Also the type of every Presence::rest argument
+  object,  // an empty list or string converts to an empty object
   json,     // any value; a word of the command line must be JSON
   any,      // any value; a word of the command line that is not JSON stays text
 };
@@ -54,22 +54,22 @@ struct Argument {
   std::string_view name;
   Presence presence = Presence::required;
   ValueType type = ValueType::text;
-  std::string_view api_name = {};  // in the HTTP API, if it differs
+  std::string_view api_name = {};  // the name in the HTTP API, if it differs
   AcceptedValues accepted = {};
 };
 
 struct Option {
-  std::string_view name;        // in requests; the command line has '-' instead of '_'
-  char letter = 0;              // 0: none
-  std::string_view value = {};  // name of the option's value; empty: a flag
+  std::string_view name;  // as spelled in requests; the command line uses '-' instead of '_'
+  char letter = 0;  // the short option, or 0
+  std::string_view value = {};  // the name of the option's value; empty for a flag
   std::string_view meaning = {};
   ValueType type = ValueType::text;
-  std::string_view api_name = {};  // in the HTTP API, if it differs
+  std::string_view api_name = {};  // the name in the HTTP API, if it differs
   AcceptedValues accepted = {};
 };
 
-// A column of a listing, and the field that shows it in the objects of the HTTP API. If a table computes the cells,
-// this is a part of its rows (manage/core/columns.hpp).
+// A column of a listing, and the HTTP API field that shows it. Also part of each row of a column table
+// (manage/core/columns.hpp).
 struct ColumnSpec {
   using Convert = JsonValue (*)(const JsonValue& cell);
 
@@ -78,11 +78,11 @@ struct ColumnSpec {
       : name(column), field(api_field), convert(to_field) {}
 
   std::string_view name;
-  std::string_view field;     // "a.b": b within the object a; empty: the API does not have it
-  Convert convert = nullptr;  // null: the field has the value of the cell
+  std::string_view field;  // the API field, where "a.b" is b inside the object a; empty if the API omits the column
+  Convert convert = nullptr;  // if null, the field is the cell's value unchanged
   bool is_in_command = true;
   bool omits_null = false;  // the field is left out if its value is null
-  // The type of the field. None: its table of columns computes it; without a table, the field is a text.
+  // The field's type. If unset, the column table derives it; without a table, the field is a string.
   std::optional<FieldType> type = {};
 };
 using ColumnSpecs = std::initializer_list<ColumnSpec>;
@@ -97,7 +97,7 @@ constexpr ColumnSpec unless_null(ColumnSpec column) {
   return column;
 }
 
-// These declare the type of a field that no C++ type shows: a handler builds the row, or `convert` changes the type.
+// These declare a field's type where no C++ type reveals it: a handler builds the row, or `convert` changes the type.
 constexpr ColumnSpec column_of_kind(FieldKind kind, ColumnSpec column) {
   column.type = FieldType{kind};
   return column;
@@ -108,7 +108,7 @@ constexpr ColumnSpec number_column(ColumnSpec column) { return column_of_kind(Fi
 constexpr ColumnSpec texts_column(ColumnSpec column) { return column_of_kind(FieldKind::texts, column); }
 constexpr ColumnSpec object_column(ColumnSpec column) { return column_of_kind(FieldKind::object, column); }
 constexpr ColumnSpec json_column(ColumnSpec column) { return column_of_kind(FieldKind::json, column); }
-// The field has the declared type, or else is a text, or it is null.
+// Marks the field as nullable. Its type is otherwise the declared one, or string by default.
 constexpr ColumnSpec nullable(ColumnSpec column) {
   column.type = FieldType{column.type.value_or(FieldType{}).kind, true};
   return column;
@@ -124,15 +124,15 @@ struct LaterStep;
 struct RegistryStep;
 struct BackendStep;
 struct Route;
-// An AdminResult ends the request.
+// One step of a request. An AdminResult ends the request.
 using RequestStep = std::variant<AdminResult, ShardQueryStep, NodeCommandStep, AmqpStep, TextStep, LaterStep,
                                  RegistryStep, BackendStep>;
 
 // Returns the first step of an operation. Requires: the required arguments are present, and all have their declared
-// types; those of a listing include "columns". It runs on the thread of a shard, so it visits queues, exchanges and
+// types; a listing's arguments include "columns". It runs on the thread of a shard, so it visits queues, exchanges and
 // bindings with a CatalogScan (manage/core/catalog_scan.hpp).
 using Handler = RequestStep (*)(const JsonMap& arguments, const AdminContext& context);
-// In place of a handler: warrenctl runs the command itself, or with other operations.
+// Used in place of a handler if warrenctl implements the command itself, possibly by calling other operations.
 inline constexpr Handler kRunByTool = nullptr;
 
 // Rows do not own their lists, so they must be constants at namespace scope. They are const and not constexpr, because
@@ -142,17 +142,16 @@ struct Operation {
   std::string_view meaning;
   std::initializer_list<Argument> arguments = {};
   std::initializer_list<Option> options = {};
-  bool takes_vhost = false;  // has an argument "vhost", by default "/"
-  bool is_command = true;    // false: only its routes reach it
+  bool takes_vhost = false;  // takes an argument "vhost", which defaults to "/"
+  bool is_command = true;  // if false, the operation is available only through its HTTP routes
   AppState app = AppState::running;
   ResultShape shape = ResultShape::nothing;
   std::string_view banner = {};  // {name} is replaced with that argument, {node} with the node's name
   int timeout_s = 0;             // 0: no timeout
   ColumnSpecs columns = {};      // for ResultShape::rows
-  std::initializer_list<std::string_view> shown = {};  // the columns if a command names none; empty: all
-  // Without columns: returns the objects of its routes, computed from made-up inputs by the code that computes real
-  // ones. The references take the names and types of the fields from them. A field that may be null is null in one of
-  // them.
+  std::initializer_list<std::string_view> shown = {};  // the default columns; empty for all
+  // For an operation without columns: returns sample response objects, which the real code computes from made-up
+  // inputs. The references take field names and types from them. A nullable field is null in at least one sample.
   JsonList (*examples)() = nullptr;
   Adds adds = Adds::nothing;
   Handler run;
@@ -164,9 +163,9 @@ struct Operation {
 std::vector<std::string_view> command_columns(const Operation& operation);
 std::vector<std::string_view> default_columns(const Operation& operation);
 
-// "--apply-to <kind>"
+// Returns an option's usage, such as "--apply-to <kind>".
 std::string option_usage(const Option& option);
-// "clear_policy [--vhost <vhost>] <name>"
+// Returns a command's usage, such as "clear_policy [--vhost <vhost>] <name>".
 std::string command_usage(const Operation& operation);
 
 // Checks the words of a command line. Returns an error if names, required arguments or columns are wrong, or a value is

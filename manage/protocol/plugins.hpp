@@ -1,11 +1,11 @@
-// RabbitMQ's plugins whose features Warren has.
+// The RabbitMQ plugins whose features are built into Warren.
 #pragma once
 
 #include <string_view>
 
 namespace warren::manage {
 
-// Warren has its queue arguments, but not its exchange type.
+// Warren supports this plugin's queue arguments, but not its exchange type.
 inline constexpr std::string_view kDeduplicationPlugin = "rabbitmq_message_deduplication";
 
 inline constexpr std::string_view kBuiltInPlugins[] = {

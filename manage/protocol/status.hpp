@@ -18,24 +18,24 @@
 namespace warren::manage {
 
 struct Listener {
-  std::string interface;  // "[::]"
+  std::string interface;  // such as "[::]"
   std::uint16_t port = 0;
   std::string protocol;  // "amqp", "clustering", ...
   std::string purpose;
 };
 
-// The names of broker::NodeHealth, by its values.
+// The names of the broker::NodeHealth values, in order.
 inline constexpr std::string_view kHealthNames[] = {"healthy", "partly_reachable", "slow_disk", "failed_disk"};
 inline constexpr std::string_view kHealthy = kHealthNames[0];
 
-// A time in which the thread of a shard took no input, divided by what it did instead.
+// The duration of a stall, in which a shard's thread processed no input, broken down by cause.
 struct StallTimes {
-  std::int64_t step_ms = 0;         // it computed, or waited for another thread
-  std::int64_t file_ms = 0;         // it waited for a disk
-  std::int64_t unscheduled_ms = 0;  // it had no core, or the process was paused
+  std::int64_t step_ms = 0;  // computing, or waiting for another thread
+  std::int64_t file_ms = 0;  // waiting for a disk
+  std::int64_t unscheduled_ms = 0;  // not scheduled on a core, or the process was paused
 
   std::int64_t total_ms() const { return step_ms + file_ms + unscheduled_ms; }
-  // Names the largest part, in words that follow "it was".
+  // Describes the main cause, as a phrase that follows "it was".
   std::string_view cause() const {
     if (unscheduled_ms >= step_ms && unscheduled_ms >= file_ms) return "not scheduled";
     return file_ms >= step_ms ? "in a file operation" : "busy processing";
@@ -47,9 +47,9 @@ struct StallCounts {
   // With default settings, a stall of this length comes close to a failover.
   static constexpr std::int64_t kLong_ms = 500;
 
-  std::uint64_t count = 0;  // like the times, since the start
+  std::uint64_t count = 0;  // cumulative since the process started, as are the times
   StallTimes times = {};
-  std::optional<StallTimes> last_long = {};  // none: there was no long one in the last five minutes
+  std::optional<StallTimes> last_long = {};  // the last long stall; nullopt if there was none in the last five minutes
 };
 
 struct MemberStatus {
@@ -57,47 +57,49 @@ struct MemberStatus {
   std::string kind;  // "disc", "ram", "witness"
   bool running = false;
   bool draining = false;
-  std::string version;                    // empty: unknown
+  std::string version;  // empty if unknown
   std::vector<Listener> listeners;        // for running members whose listeners are known
   std::vector<std::string> alarms;        // "memory", "disk", ...
   std::vector<std::string> cannot_see;    // running members without a connection to this one
   bool is_reachable = false;              // the responding node receives its heartbeats
-  std::vector<std::string> reaches = {};  // members whose heartbeats it receives; empty if it is unreachable
-  std::string refusal = {};  // why it and the responding node refuse to connect, though both run; empty: they do not
+  // The members whose heartbeats this member receives; empty if it is unreachable.
+  std::vector<std::string> reaches = {};
+  std::string refusal = {};  // why this member and the responding node refuse to connect although both run, if they do
   std::string_view health = kHealthy;                              // one of kHealthNames
-  std::uint32_t sync_latency_us = 0;                               // see cluster::DiskStatus; zero: unknown
-  bool is_awaited = false;                                         // it is unreachable, but not considered failed yet
-  cluster::Outlook outlook_without = cluster::Outlook::continues;  // of the other members, if this one fails
+  std::uint32_t sync_latency_us = 0;  // see cluster::DiskStatus; 0 if unknown
+  bool is_awaited = false;  // the member is unreachable, but not considered failed yet
+  cluster::Outlook outlook_without = cluster::Outlook::continues;  // what happens to the others if this member fails
 };
 
 struct ClusterStatus {
   std::string cluster_name;
   std::string node;    // the responding node
-  std::string leader;  // of the controller, as far as the responding node knows; empty: none
+  std::string leader;  // the controller's leader, as far as the responding node knows; may be empty
   std::vector<MemberStatus> members;
-  std::string waits_for = {};     // why the responding node does not serve clients yet; empty: it does
-  std::string no_majority = {};   // missing members, as text; empty: the responding node reaches a majority
-  std::string most_current = {};  // the reachable node on which force_boot loses least; empty: none has the definitions
+  std::string waits_for = {};  // why the responding node does not serve clients yet; empty if it does
+  std::string no_majority = {};  // describes the missing members; empty if the responding node reaches a majority
+  // The reachable node on which force_boot loses least; empty if none stores the definitions.
+  std::string most_current = {};
   std::size_t target_group_size = 0;  // the setting of the responding node; see cluster::PlacementSettings
-  bool restores_members = true;       // its setting is_automatic
-  FeatureLevel feature_level = kFirstFeatureLevel;  // committed
-  // The members whose level is below that of another one, and which therefore keep the cluster's from rising.
+  bool restores_members = true;  // the responding node's is_automatic setting
+  FeatureLevel feature_level = kFirstFeatureLevel;  // the committed level
+  // The members whose feature level is lower than another member's, which keeps the cluster's level from rising.
   std::vector<std::string> outdated_members = {};
-  broker::ClusterMode cluster_mode = broker::ClusterMode::majority;  // of the responding node
-  cluster::Outlook outlook = cluster::Outlook::continues;            // of the responding node
-  bool is_needed_for_majority = false;  // the responding node; see ClusterShape::needs_for_majority()
+  broker::ClusterMode cluster_mode = broker::ClusterMode::majority;  // as the responding node sees it
+  cluster::Outlook outlook = cluster::Outlook::continues;  // as the responding node sees it
+  bool is_needed_for_majority = false;  // refers to the responding node; see ClusterShape::needs_for_majority()
 };
 
-// "Memory alarm on node w1@localhost"
+// Returns a message such as "Memory alarm on node w1@localhost".
 std::string alarm_message(std::string_view resource, std::string_view node);
 
-// Has the keys of `rabbitmqctl cluster_status --formatter json`, "leader", "health", "situation",
+// Returns a map with the keys of `rabbitmqctl cluster_status --formatter json`, "leader", "health", "situation",
 // "needed_for_majority" and those of add_feature_level().
 JsonValue value_of(const ClusterStatus& status);
 
 // Sets "feature_level" and "feature_level_waits_for".
 void add_feature_level(JsonMap& cells, const ClusterStatus& status);
-// Describes these two cells: "Feature level: 1, waits for the upgrade of b@h". Empty: they are missing.
+// Describes those two cells, as in "Feature level: 1, waits for the upgrade of b@h". Empty if they are missing.
 std::string feature_level_text(const JsonMap& cells);
 
 struct CertificateExpiry {
@@ -110,12 +112,12 @@ struct ListenerCertificates {
   Listener listener;
   std::string certificate_file;
   std::string ca_file;
-  std::vector<CertificateExpiry> certificate_expiries;  // of all certificates in the file
+  std::vector<CertificateExpiry> certificate_expiries;  // one for each certificate in the file
   std::vector<CertificateExpiry> ca_expiries;
-  std::string reload_error = {};  // why the files as they are now are not in use; empty: they are
+  std::string reload_error = {};  // why the current files could not be loaded; empty if they are in use
 };
 
-// A line of the log that reports a lasting fault, or the last of several lines that differ only in numbers.
+// A log line that reports a persistent problem. Of several lines that differ only in numbers, the last one is kept.
 struct LoggedProblem {
   LastingFault fault = LastingFault::none;
   std::string text;
@@ -125,38 +127,38 @@ struct LoggedProblem {
 // The cluster secrets that a process accepts, by their fingerprints.
 struct SecretStatus {
   std::string first = {};
-  std::string second = {};       // empty: it has only one
+  std::string second = {};  // empty if there is only one secret
   bool is_file_changed = false;  // the file is valid, and differs from these secrets
-  std::string file_error = {};   // empty: the file is valid
-  bool is_short = false;         // one of them has so few characters that it can be guessed
+  std::string file_error = {};  // empty if the file is valid
+  bool is_short = false;  // one of the secrets is short enough to be guessed
 };
 
 // Settings of external backends that allow more than operators usually intend.
 struct LoginRisks {
-  std::vector<std::string> unprotected_backends = {};  // on another host, without TLS or without a check of it
-  bool has_unrestricted_ldap = false;                  // every user of the directory has all permissions
+  std::vector<std::string> unprotected_backends = {};  // remote backends without TLS or certificate verification
+  bool has_unrestricted_ldap = false;  // every LDAP user has all permissions
 };
 
 // Facts about a process that only `doctor` needs.
 struct ProcessFindings {
   std::vector<LoggedProblem> logged = {};
-  std::string configuration_error = {};           // of the files as they are now; empty: they are valid
+  std::string configuration_error = {};  // the error in the current configuration files; empty if they are valid
   std::set<std::string> loopback_users = {};      // may log in only from the node's host
   std::vector<std::string> stalled_peers = {};    // reachable nodes that do not process what this one sends
   std::vector<std::string> seeds_elsewhere = {};  // seed nodes that are in another cluster
   SecretStatus secrets = {};
-  std::uint64_t vhost_definition_bytes_max = 0;  // see cluster::DefinitionLimits; zero: no limit
+  std::uint64_t vhost_definition_bytes_max = 0;  // see cluster::DefinitionLimits; 0 for no limit
   std::vector<QueueId> suspended_queues = {};
   LoginRisks login_risks = {};
 };
 
-// Damage to the stored messages of a shard or a node. All but the first count since the start of the process.
+// Damage to the stored messages of a shard or node. All fields but the first are cumulative since the process started.
 struct DamageCounts {
-  std::uint64_t damaged_replicas = 0;  // copies of replicated queues that are known to lack messages now
+  std::uint64_t damaged_replicas = 0;  // replicas that are currently known to lack messages
   std::uint64_t repaired_replicas = 0;
-  std::uint64_t damaged_chunks = 0;  // one that cannot be repaired counts again at a later read
+  std::uint64_t damaged_chunks = 0;  // a chunk that cannot be repaired is counted again at a later read
   std::uint64_t repaired_chunks = 0;
-  std::uint64_t scrub_passes = 0;  // complete ones; each shard makes its own
+  std::uint64_t scrub_passes = 0;  // completed passes; each shard scrubs separately
   std::uint64_t scrubbed_chunks = 0;
 
   DamageCounts& operator+=(const DamageCounts& more);
@@ -166,22 +168,22 @@ struct DamageCounts {
 struct BackupStatus {
   std::string directory;
   std::int64_t interval_s = 0;
-  std::optional<std::int64_t> newest_s = {};  // Unix time at which the newest complete one of this cluster began
-  std::string last_error = {};                // of the last attempt; empty: it has succeeded
-  std::string of_other_cluster = {};          // the name of the newest backup of another cluster; empty: there is none
+  std::optional<std::int64_t> newest_s = {};  // Unix time at which this cluster's newest complete backup began
+  std::string last_error = {};  // the error of the last attempt; empty if it succeeded
+  std::string of_other_cluster = {};  // the name of the newest backup that belongs to another cluster, if any
 };
 
-// An external backend for logins, as one node sees it. The numbers count since the start of the process.
+// An external authentication backend, as one node sees it. The counters are cumulative since the process started.
 struct BackendStatus {
   std::string name;
   std::uint64_t granted = 0;
   std::uint64_t refused = 0;
   std::uint64_t failed = 0;
-  std::uint64_t dropped = 0;     // requests that it never got, because they waited too long or among too many
-  std::uint64_t cache_hits = 0;  // likewise, because the cache had their answers
-  std::uint64_t time_ms = 0;     // that its answers have taken together
-  std::uint64_t waiting = 0;     // requests at present, with those in progress
-  std::string last_error = {};   // empty: it has answered since
+  std::uint64_t dropped = 0;  // requests never sent, because they waited too long or too many were waiting
+  std::uint64_t cache_hits = 0;  // requests answered from the cache
+  std::uint64_t time_ms = 0;  // total response time
+  std::uint64_t waiting = 0;  // requests currently queued or in progress
+  std::string last_error = {};  // empty if the backend has answered since its last error
 };
 
 struct ProcessStatus {
@@ -190,18 +192,19 @@ struct ProcessStatus {
   std::int64_t pid = 0;
   std::int64_t uptime_s = 0;
   bool app_running = false;
-  std::string waits_for = {};  // why the node does not serve clients yet; empty: it does
+  std::string waits_for = {};  // why the node does not serve clients yet; empty if it does
   bool is_joining = false;     // see cluster::MembershipView
-  bool paused = false;         // by pause-minority
+  bool paused = false;  // paused by pause-minority
   bool forces_boot = false;    // RABBITMQ_FORCE_BOOT is set
   bool draining = false;
   std::string data_directory;
-  std::string config_file;  // empty: none
-  std::string log_file;     // empty: standard output
+  std::string config_file;  // empty if there is none
+  std::string log_file;  // empty if the node logs to standard output
   std::vector<std::string> alarms;
-  std::uint64_t memory_used_bytes = 0;      // by messages
-  std::uint64_t memory_resident_bytes = 0;  // of the process; the memory alarm compares it with the limit
-  std::uint64_t memory_mapped_bytes = 0;    // the part of that which is the binary, libraries and mapped files
+  std::uint64_t memory_used_bytes = 0;  // memory used by messages
+  // The process's resident memory, which the memory alarm compares with the limit.
+  std::uint64_t memory_resident_bytes = 0;
+  std::uint64_t memory_mapped_bytes = 0;  // the resident part that belongs to the binary, libraries and mapped files
   std::uint64_t memory_limit_bytes = 0;
   std::uint64_t disk_free_bytes = 0;
   std::uint64_t disk_free_limit_bytes = 0;
@@ -217,21 +220,21 @@ struct ProcessStatus {
   std::vector<ListenerCertificates> certificates = {};
   std::int64_t time_s = 0;  // Unix time of this status
   bool has_suspended_listeners = false;
-  std::vector<std::string> auth_mechanisms = {};  // that AMQP clients may choose
+  std::vector<std::string> auth_mechanisms = {};  // the SASL mechanisms offered to AMQP clients
   std::vector<BackendStatus> auth_backends = {};
-  std::vector<std::string> setting_notices = {};  // of the start: what has no effect, and why
+  std::vector<std::string> setting_notices = {};  // startup notices about settings that have no effect, and why
   std::uint64_t password_hashes_waiting = 0;
-  std::uint64_t password_hashes_dropped = 0;  // like the next two, since the start
+  std::uint64_t password_hashes_dropped = 0;  // cumulative since the process started, like the next two
   std::uint64_t http_logins_failed = 0;
-  std::uint64_t http_requests_rejected = 0;  // by the quota of their user
+  std::uint64_t http_requests_rejected = 0;  // rejected by the per-user quota
   std::uint64_t http_requests_waiting = 0;
   std::uint64_t registry_connections = 0;
-  std::uint64_t registry_connection_limit = 0;  // zero: the registry is off
+  std::uint64_t registry_connection_limit = 0;  // 0 if the registry is disabled
   std::string_view health = kHealthy;           // one of kHealthNames
-  std::uint32_t sync_latency_us = 0;            // see cluster::DiskStatus; zero: there was no recent sync
-  std::optional<DamageCounts> damage = {};      // none: not every shard has reported
+  std::uint32_t sync_latency_us = 0;  // see cluster::DiskStatus; 0 if there was no recent fsync
+  std::optional<DamageCounts> damage = {};  // nullopt unless every shard has reported
   StallCounts stalls = {};
-  std::optional<BackupStatus> backups = {};  // none: the node makes none by itself
+  std::optional<BackupStatus> backups = {};  // nullopt if the node makes no scheduled backups
 };
 
 // The age of the newest scheduled backup, or of the process if there is none. Requires: `status.backups` is set.

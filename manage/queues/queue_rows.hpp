@@ -18,7 +18,7 @@
 
 namespace warren::manage {
 
-// The last of the owner's batches of this epoch that a node has received, and that it has written.
+// How far a replica has received and written the owner's batches of the current epoch.
 struct ReplicaProgress {
   NodeId node;
   std::uint64_t received = 0;
@@ -28,27 +28,27 @@ struct ReplicaProgress {
 // A node that is being sent the older messages of a queue.
 struct CatchUpProgress {
   NodeId node;
-  std::uint64_t sent = 0;  // messages
+  std::uint64_t sent = 0;  // the number of messages sent so far
   std::uint64_t left = 0;
-  Instant elapsed_ms = 0;  // since the first one was sent
+  Instant elapsed_ms = 0;  // time since the first message was sent
 };
 
 struct QueueListing {
   const broker::Catalog& catalog;
   const broker::QueueDefinition& definition;
-  const broker::QueueStats* stats;  // null: the queue's node is down
-  // Messages sent to mirrors in catch-up; none: no mirror catches up.
+  const broker::QueueStats* stats;  // null if the queue's node is down
+  // The number of messages sent to mirrors in catch-up; nullopt if no mirror is catching up.
   std::optional<std::uint64_t> synced_messages = std::nullopt;
-  // The queue's node may run, but is unreachable; then without stats.
+  // The queue's node may be running, but is unreachable. `stats` is then null.
   bool unreachable = false;
-  const broker::QueueTraffic* traffic = nullptr;  // null: there was no message
+  const broker::QueueTraffic* traffic = nullptr;  // null if the queue has seen no messages
   SampleRanges samples = {};
-  const broker::Queue* queue = nullptr;     // null: not on this shard
-  broker::MessageBreakdown breakdown = {};  // if needs_breakdown()
+  const broker::Queue* queue = nullptr;  // null if the queue is not on this shard
+  broker::MessageBreakdown breakdown = {};  // filled only if needs_breakdown()
   LastUse use = {};
   std::vector<ReplicaProgress> replicas = {};              // for the column kMemberProgress; the owner comes first
-  broker::QueuePhase phase = broker::QueuePhase::serving;  // only with stats
-  Backlog backlog = {};                                    // likewise
+  broker::QueuePhase phase = broker::QueuePhase::serving;  // valid only if `stats` is set
+  Backlog backlog = {};  // valid only if `stats` is set
   std::vector<CatchUpProgress> catch_ups = {};             // for the column kCatchUps
 };
 
@@ -57,7 +57,7 @@ inline std::uint64_t duplicates_of(const broker::DeduplicationStats& stats) { re
 inline std::uint64_t keys_of(const broker::DeduplicationStats& stats) { return stats.keys; }
 inline std::uint64_t evicted_keys_of(const broker::DeduplicationStats& stats) { return stats.evictions.keys; }
 
-// In the row of one exclusive queue in the HTTP API: its connection.
+// The cell that describes an exclusive queue's connection, when the HTTP API shows a single queue.
 inline constexpr std::string_view kOwnerDetails = "owner_pid_details";
 
 // Whether only the queue's owner knows the column; the catalog has the values of other columns.

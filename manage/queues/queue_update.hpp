@@ -1,10 +1,10 @@
 // Runs update_queue: checks the change for every selected queue, predicts its effect, and only then proposes it.
 //
-// The result is a report. Besides "message" and "warnings", it has "dry_run" and "queues", a list of objects with:
+// The result is a report. Besides "message" and "warnings", it contains "dry_run" and "queues", a list of objects with:
 //
-//   name      of the queue
-//   changes   for each argument that changes, an object with "from" and "to"; null: the argument is absent
-//   loss      a sentence about the messages that the queue loses; empty: none
+// - name: the queue's name
+// - changes: for each argument that changes, an object with "from" and "to", null where it is absent
+// - loss: a sentence about the messages that the queue loses; empty if it loses none
 #pragma once
 
 #include "manage/core/request_step.hpp"

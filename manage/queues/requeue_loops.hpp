@@ -1,7 +1,7 @@
-// Finds poison messages, which consumers requeue for ever, for the rule requeue_loop of doctor.
+// Finds poison messages, which consumers requeue endlessly, for the doctor rule requeue_loop.
 //
-// The owner of a queue sees the loop and the message, but does not know the names of consumers and connections. So each
-// shard collects what it sees, and the node that was asked joins that.
+// A queue's owner sees the loop and the message, but does not know the names of consumers and connections. Each shard
+// therefore collects what it sees, and the node that received the request joins the findings.
 #pragma once
 
 #include <cstddef>
@@ -24,27 +24,28 @@ class RequeueLoops {
   // Adds the session's consumers that have just requeued a message.
   void add_session(const SessionListing& listing);
 
-  // The result of a query: one row, unless nothing was found. add_rows() merges those of other shards and nodes.
+  // Appends the findings as one query row, if there are any. add_rows() merges such rows from other shards and nodes.
   void append_rows(Rows& rows) const;
   void add_rows(const Rows& rows);
 
   void report(const broker::Catalog& catalog, ProblemList& problems) const;
 
  private:
-  // Further queues and consumers are left out.
+  // Queues and consumers beyond these limits are omitted.
   static constexpr std::size_t kQueuesMax = 1000;
   static constexpr std::size_t kConsumersMax = 3;
 
   struct Consumer {
-    std::string label;       // for people
-    std::string connection;  // its name in the HTTP API
+    std::string label;  // human-readable
+    std::string connection;  // the connection's name in the HTTP API
   };
 
   void add_consumer(QueueId queue, Consumer consumer);
   Problem describe(const broker::QueueDefinition& queue, const std::string& message_id,
                    const broker::Catalog& catalog) const;
 
-  std::map<QueueId, std::string> message_ids_;  // by the queues that are in a loop; empty: the message has no id
+  // The looping message's id for each queue; empty if the message has no id.
+  std::map<QueueId, std::string> message_ids_;
   std::map<QueueId, std::vector<Consumer>> consumers_;
 };
 

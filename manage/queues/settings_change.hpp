@@ -22,22 +22,22 @@ broker::QueueSettings settings_under(const broker::QueueDefinition& queue,
 // waits for one. `settings`: from settings_under().
 bool keeps_dead_letters(const broker::QueueDefinition& queue, const broker::QueueSettings& settings,
                         const broker::Catalog& catalog);
-// Through the default exchange without a routing key, a message that was published directly to its queue would return
-// to it, and is dropped.
+// Whether the target is the default exchange without a routing key. A message that was published directly to its queue
+// would then return to that queue, and is dropped.
 bool may_route_to_itself(const broker::DeadLetterTarget& target);
 
-// The functions return phrases whose subject is the queue.
+// A change in one queue's settings. The methods return phrases whose grammatical subject is the queue.
 struct SettingsChange {
-  broker::QueueSettings before = {};  // both from settings_under()
+  broker::QueueSettings before = {};  // `before` and `after` come from settings_under()
   broker::QueueSettings after = {};
   bool is_partitioned = false;
-  bool keeps_dead_letters = false;  // afterwards
+  bool keeps_dead_letters = false;  // whether dead letters are kept after the change
   // Messages also count as lost if a length limit dead-letters them, or if they lose their dead letter exchange.
   bool is_strict = false;
 
   // The ways in which the queue will drop messages that it would have kept.
   std::vector<std::string> lost_protections() const;
-  // Whether the queue may lose messages that it has now. If not, lost_messages() is empty.
+  // Whether the queue may lose messages that it currently holds. If not, lost_messages() is empty.
   bool may_lose_messages() const;
   // `row`: the queue's row from contents_query(); null if its node has not answered.
   std::vector<std::string> lost_messages(const JsonMap* row) const;

@@ -1,5 +1,4 @@
-// The description of the HTTP API in the format OpenAPI 3.1. It says only what the rows of the operations and
-// manage/http know.
+// Generates the OpenAPI 3.1 description of the HTTP API, solely from the operation table and manage/http.
 #pragma once
 
 #include <string>

@@ -8,7 +8,7 @@
 namespace warren::manage {
 
 struct ReferencePage {
-  std::string_view path;  // from the top of the sources
+  std::string_view path;  // relative to the repository root
   std::string text;
 };
 

@@ -1,7 +1,7 @@
 // The zip in which Nacos exports and imports configuration values.
 //
 // Each value is a file "GROUP/NAME". The file ".metadata.yml" lists their types and applications. Nacos 1 writes
-// ".meta.yml" instead, which has only the applications.
+// ".meta.yml" instead, which lists only the applications.
 #pragma once
 
 #include <cstddef>
@@ -15,16 +15,16 @@
 
 namespace warren::manage {
 
-// Both count the unpacked files.
+// Limits on the number and total size of the unpacked files.
 inline constexpr std::size_t kArchiveFilesMax = 20'000;
 inline constexpr std::size_t kArchiveBytesMax = 32 << 20;
 
 struct ConfigArchive {
-  std::vector<registry::Value> values = {};   // without vhosts and checksums; their texts are UTF-8
-  std::vector<std::string> other_files = {};  // the names of files that are no values
+  std::vector<registry::Value> values = {};  // without vhosts and checksums; the content is UTF-8
+  std::vector<std::string> other_files = {};  // the names of files that are not configuration values
 };
 
-// The errors of both are texts for people. Both may take a second.
+// Reading and writing may each take a second. Errors are human-readable messages.
 Result<ConfigArchive, std::string> read_config_archive(std::string_view zip);
 struct PackedArchive {
   std::string zip;

@@ -11,25 +11,25 @@
 
 namespace warren::manage {
 
-// The element of the list for a value, without its vhost.
+// Returns a configuration value's entry in the definitions file, without its vhost.
 JsonMap config_definition(const registry::Value& value);
 
-// Continues behind the last name that it has visited, so the store may change between steps.
+// Exports the registry in steps. Each step resumes after the last name visited, so the store may change in between.
 class RegistryExport {
  public:
-  // Gets an element of the list, which lacks its vhost.
+  // Receives one definition, and its vhost separately.
   using Write = std::function<void(JsonMap definition, const std::string& vhost)>;
 
-  // Takes about a millisecond, or the time for one value. Returns whether all definitions are written.
+  // Writes definitions for about a millisecond, or at least one value. Returns true when all are written.
   bool write_some(const registry::RegistryStore& store, const Write& write);
 
  private:
-  // False: the budget has ended before its last instance.
+  // Returns false if the budget ran out before the service's last instance.
   bool write_service(const registry::Name& name, const registry::Service& service, const Write& write);
 
   WorkBudget work_;
-  registry::Name next_;                                // of a service, and then of a value
-  std::optional<registry::Registrant> next_instance_;  // of that service; none: it is not begun
+  registry::Name next_;  // where to resume: first among the services, then among the values
+  std::optional<registry::Registrant> next_instance_;  // where to resume within that service; nullopt if not begun
   bool has_all_services_ = false;
 };
 

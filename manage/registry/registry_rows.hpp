@@ -16,13 +16,13 @@ ColumnSpecs instance_column_specs();
 ColumnSpecs config_column_specs();
 ColumnSpecs history_column_specs();
 
-// Each returns the cells of these columns. Times are text in UTC: "2026-01-31T09:05:00Z".
+// Each overload returns the cells of the given columns. Times are strings in UTC: "2026-01-31T09:05:00Z".
 JsonMap registry_row(const std::vector<std::string>& columns, const registry::ServiceSummary& service);
 JsonMap registry_row(const std::vector<std::string>& columns, const registry::ValuePtr& value);
 JsonMap registry_row(const std::vector<std::string>& columns, const registry::HistoryPtr& entry);
 JsonList instance_rows(const std::vector<std::string>& columns, const registry::InstanceList& list);
 
-// All columns of the value, and its text as "content".
+// Returns all columns of the value, plus its text as "content".
 JsonMap config_object(const registry::ValuePtr& value);
 JsonMap metadata_map(const registry::Metadata& metadata);
 

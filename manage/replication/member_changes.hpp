@@ -17,16 +17,16 @@ Result<std::vector<QueueId>, AdminError> named_member_queues(const JsonMap& argu
                                                              std::string_view action);
 
 struct MemberChange {
-  NodeId node;  // none: the cluster has no such node
+  NodeId node;  // unset if the cluster has no such node
   bool is_member = false;
 };
 
-// Returns why the change would be refused, with RabbitMQ's word as the kind and at the start of the text.
+// Returns why the change would be refused. RabbitMQ's error name is both the kind and the start of the message.
 std::optional<AdminError> check_member_change(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
                                               MemberChange change);
 
 struct MemberChangeResults {
-  // One for each queue that still exists: "vhost", "name", "size" after the change, and "result", which is "ok",
+  // One row for each queue that still exists: "vhost", "name", "size" after the change, and "result", which is "ok",
   // "pending: ..." or "error: ...".
   Rows rows;
   std::string first_error;  // empty if no change failed

@@ -9,15 +9,16 @@
 
 namespace warren::manage {
 
-// A column of queues for the rows below: what only the owner knows about the copies.
+// An internal queue column with the replicas' progress, which only the owner knows. The member rows below use it.
 inline constexpr std::string_view kMemberProgress = "member_progress";
 JsonValue member_progress(const QueueListing& listing);
 
-// The columns leader, members and online. As in rabbitmqctl, a classic queue has an empty text.
+// The columns leader, members and online. As in rabbitmqctl, they are empty strings for a classic queue.
 std::string_view leader_cell(const QueueListing& listing);
 JsonValue members_cell(const QueueListing& listing);
 JsonValue online_cell(const QueueListing& listing);
-// Null unless the queue is a stream whose owner has answered. Segments are chunks, and one for the messages in memory.
+// Stream columns; nullopt unless the queue is a stream whose owner has answered. Each chunk counts as a segment, and so
+// do the messages in memory.
 std::optional<std::uint64_t> first_offset_cell(const QueueListing& listing);
 std::optional<std::int64_t> committed_offset_cell(const QueueListing& listing);
 std::optional<std::uint64_t> segments_cell(const QueueListing& listing);
@@ -25,12 +26,12 @@ std::optional<JsonMap> readers_cell(const QueueListing& listing);
 // Whether the state is "minority": some members are online, but they may not serve.
 bool is_in_minority(const QueueListing& listing);
 
-// One node with a copy of a queue or partition.
+// One node that holds a replica of a queue or partition.
 struct MemberListing {
   const broker::Catalog& catalog;
   const broker::QueueDefinition& queue;
   NodeId node;
-  const JsonMap& progress;  // the cell kMemberProgress; empty: the owner was not asked, or has not answered
+  const JsonMap& progress;  // the cell kMemberProgress; empty if the owner was not asked or did not answer
 };
 
 // The rows of list_members, quorum_status and stream_status.

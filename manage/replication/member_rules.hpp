@@ -30,7 +30,7 @@ class MemberOutages {
 
   static Problem describe(Kind kind, const std::string& nodes, const Affected& affected);
 
-  std::map<std::pair<Kind, std::string>, Affected> by_cause_;  // the text names the nodes
+  std::map<std::pair<Kind, std::string>, Affected> by_cause_;  // keyed by the kind of outage and the names of the nodes
 };
 
 }  // namespace warren::manage

@@ -26,20 +26,20 @@ enum class VerifyDifferenceKind : std::uint8_t {
 
 struct VerifyDifference {
   Position position = 0;
-  std::uint64_t ordinal = 0;  // number among the owner's messages, from 1
+  std::uint64_t ordinal = 0;  // the message's 1-based position among the owner's messages
   VerifyDifferenceKind kind = VerifyDifferenceKind::missing;
 };
 
 struct VerifiedMirror {
   NodeId node;
   VerifyState state = VerifyState::same;
-  std::uint64_t compared_by_content = 0;            // messages with compared contents
-  std::optional<VerifyDifference> difference = {};  // the first one
+  std::uint64_t compared_by_content = 0;  // the number of messages whose content was compared
+  std::optional<VerifyDifference> difference = {};  // the first difference found
   std::uint64_t unreadable = 0;                     // messages that the mirror could not read from its disk
 };
 
 struct VerifyResult {
-  std::uint64_t messages = 0;             // of the owner
+  std::uint64_t messages = 0;  // the number of messages on the owner
   std::uint64_t compared_by_content = 0;  // messages in the digest
   std::uint64_t digest = 0;
   std::vector<VerifiedMirror> mirrors = {};
@@ -47,12 +47,12 @@ struct VerifyResult {
 };
 
 Rows encode_verify_result(const VerifyResult& compared);
-// Returns none if the rows are malformed. The first row is the owner's.
+// Returns nullopt if the rows are malformed. The first row is the owner's.
 std::optional<VerifyResult> decode_verify_result(const Rows& rows);
 // The name of a state in rows.
 std::string_view verify_state_name(VerifyState state);
 
-// Sixteen hexadecimal digits.
+// Formats a digest as 16 hexadecimal digits.
 std::string digest_text(std::uint64_t digest);
 
 }  // namespace warren::manage

@@ -25,20 +25,22 @@ struct Credentials {
 };
 
 // One side of a handshake (cluster/peer_protocol.hpp). It succeeds if the two nodes have a secret in common. Until then
-// the peer may be anybody, so its words only become the text of an error, which marks them as unverified.
+// the peer may be anybody, so anything it says is used only in error messages, marked as unverified.
 class PeerHandshake {
  public:
-  // The connecting side. `expected`: the peer's name; empty: any. `lane`: its number, if that is the purpose.
+  // Creates the connecting side. `expected`: the peer's name, or empty for any. `lane`: the lane number, if the
+  // connection is for a lane.
   PeerHandshake(Credentials self, cluster::ConnectionPurpose purpose, std::string expected, ShardIndex lane = 0);
   // The accepting side.
   explicit PeerHandshake(Credentials self);
 
   struct Step {
-    std::string send = {};                         // even with a refusal
+    std::string send = {};  // bytes to send, even if the handshake failed
     bool done = false;                             // the peer has proven the secret
     std::optional<cluster::PeerError> error = {};  // why the handshake failed
     bool is_error_of_peer = false;                 // the error repeats the peer's rejection
-    // Not empty: after `send`, both directions continue over TLS with this pre-shared key. The connector is the client.
+    // If not empty, both directions switch to TLS with this pre-shared key after `send`. The connector is the TLS
+    // client.
     Secret tls_key = {};
     std::string send_encrypted = {};
   };
@@ -47,11 +49,11 @@ class PeerHandshake {
   Step on_preamble(std::string_view preamble);
   Step on_frame(cluster::PeerFrame kind, std::string_view payload);
 
-  // Says what the connection is for.
+  // The connecting side's Hello, which states the connection's purpose.
   const cluster::Hello& connector_hello() const { return transcript_.connector; }
-  // Not authenticated until the handshake is done.
+  // The peer's name. Not authenticated until the handshake is done.
   const std::string& peer() const { return peer_hello().name; }
-  // The one that the peer has proven. Requires: the handshake is done.
+  // The secret that the peer has proven. Requires: the handshake is done.
   const Secret& secret() const { return secret_; }
 
  private:
@@ -65,13 +67,13 @@ class PeerHandshake {
   const cluster::Hello& peer_hello() const { return connecting_ ? transcript_.acceptor : transcript_.connector; }
   Step failed_step(cluster::PeerError error) const;
   std::string proof_of(bool acceptor, const Secret& secret);
-  // Returns the secret of this node that fits the earliest of the peer's proofs; empty: none fits.
+  // Returns this node's secret that matches the earliest of the peer's proofs, or an empty one if none matches.
   Secret find_proven_secret(std::string_view proofs);
 
   const Credentials self_;
   const bool connecting_;
   const std::string expected_;
-  bool preamble_sent_ = false;  // the preamble was sent
+  bool preamble_sent_ = false;
   AwaitedFrame awaited_ = AwaitedFrame::hello;
   cluster::HandshakeTranscript transcript_;
   Secret secret_;

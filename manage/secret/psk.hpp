@@ -10,7 +10,7 @@ namespace warren::manage {
 // Returns a context for both sides, which accepts no certificate and resumes no session. The caller owns it.
 SSL_CTX* new_psk_context();
 
-// Gives a session of such a context a copy of its key. Requires: the handshake has not begun.
+// Copies the pre-shared key into a session created from new_psk_context(). Requires: the handshake has not begun.
 void set_psk(SSL* session, const Secret& key);
 
 }  // namespace warren::manage

@@ -20,14 +20,14 @@ using ClusterSecrets = std::vector<Secret>;
 // Returns the secrets that the node accepts now. Callers must not keep them, because they can change.
 using CurrentSecrets = std::function<ClusterSecrets()>;
 
-// Returns the lines of the text. An error begins with `source`, which says where the text comes from.
+// Parses one secret per line. An error begins with `source`, which says where the text comes from.
 Result<ClusterSecrets, std::string> parse_secrets(std::string_view source, std::string_view text);
 
-// Returns the lines of the file. Creates the file with a random secret if it does not exist; nodes that start at the
-// same time on one machine get the same one. The error is a text that says what is wrong with the file.
+// Reads one secret per line. Creates the file with a random secret if it does not exist; nodes that start at the same
+// time on one machine get the same one. The error says what is wrong with the file.
 Result<ClusterSecrets, std::string> read_or_create_secrets(const std::string& path);
 
-// The secrets that a node has taken from its file. Not thread-safe. Errors are texts for the operator.
+// The secrets that a node has loaded from its file. Not thread-safe. Errors are messages for the operator.
 class SecretFile {
  public:
   // `in_use`: from read_or_create_secrets(). `path` is empty if they come from a variable, and so cannot change.
@@ -35,10 +35,10 @@ class SecretFile {
 
   bool has_file() const { return !path_.empty(); }
   const ClusterSecrets& in_use() const { return in_use_; }
-  // Returns what the file has now.
+  // Returns the secrets that the file currently contains, without using them.
   Result<ClusterSecrets, std::string> read() const;
-  // Puts that into use, and returns whether it differs. An error changes nothing. A file that keeps none of the secrets
-  // in use is an error, because the node would lose all its peers.
+  // Switches to the file's current secrets, and returns whether they changed. An error changes nothing. A file that
+  // keeps none of the secrets in use is an error, because the node would lose all its peers.
   Result<bool, std::string> reload();
 
  private:

@@ -14,7 +14,7 @@ class Link;
 
 namespace warren::manage {
 
-// As the name of a `link_restart`: all migrations count their queues again.
+// A special `name` for the `link_restart` query, which makes all migrations recount their queues.
 inline constexpr std::string_view kAllMigrations = "migrations";
 
 // The arguments of shovel::Supervisor::Visitor, on the node with this name.
@@ -26,10 +26,10 @@ struct ListedLink {
   const shovel::Plan& latest;
 };
 
-// A link gets a row from its node. It also gets one from the node that `query.user` names, so that it is listed while
-// it moves.
+// Adds a link's row on the node that runs the link. The node named in `query.user` adds one too, so that the link stays
+// listed while it moves.
 void add_link_rows(const ShardQuery& query, const ListedLink& listed, Rows& rows);
-// Keeps the best row of each link. Requires: they are sorted.
+// Keeps the best row of each link. Requires: the rows are sorted.
 void merge_link_rows(Rows& rows);
 bool is_restarted_by(const ShardQuery& query, const shovel::LinkKey& key);
 void find_link_problems(const shovel::LinkStatus& status, ProblemList& problems);

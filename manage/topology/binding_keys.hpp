@@ -1,4 +1,4 @@
-// The text that identifies a binding between a source and a destination.
+// The key that identifies a binding between a given source and destination in the HTTP API.
 #pragma once
 
 #include <string>
@@ -8,10 +8,11 @@
 
 namespace warren::manage {
 
-// "a.b" for a routing key, "a.b~HASH" with arguments, "~" for neither. Reserved characters are percent-encoded.
+// Returns "a.b" for a routing key, "a.b~HASH" with arguments, or "~" for neither. Reserved characters are
+// percent-encoded.
 std::string properties_key(std::string_view routing_key, const amqp::Table& arguments);
 
-// Whether a client means this key: some encode it once too little in a path.
+// Whether `wanted` refers to `key`. Tolerates clients that omit one level of percent-encoding in the path.
 bool is_same_key(std::string_view key, std::string_view wanted);
 
 }  // namespace warren::manage

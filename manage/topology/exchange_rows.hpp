@@ -25,10 +25,10 @@ Row default_binding_row(const broker::Catalog& catalog, const broker::QueueDefin
 // A position in a list of bindings, which stays valid while the list changes.
 class BindingCursor {
  public:
-  // Whether the last add_rows() has stopped before the end of its list. Otherwise the next one starts a list.
+  // Whether the last add_rows() stopped before the end of its list. If not, the next call starts a new list.
   bool is_midway() const { return after_ != 0; }
 
-  // Appends the rows of the next bindings until the work is spent, and at least one.
+  // Appends the rows of the next bindings until the work budget is spent, but at least one row.
   template <class Bindings>
   void add_rows(const broker::Catalog& catalog, const Bindings& bindings, const ColumnNames& columns,
                 const WorkBudget& work, Rows& rows) {

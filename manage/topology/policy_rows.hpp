@@ -16,7 +16,7 @@ JsonList policy_rows(const broker::Catalog& catalog, std::string_view vhost, bro
 // The fields of a policy in a definitions file, without name and vhost.
 JsonMap policy_map(const broker::PolicyDefinition& policy);
 
-// The name of the effective policy of this kind; null: none.
+// Returns the name of the effective policy of this kind, if any.
 std::optional<std::string> policy_name(const broker::PolicyList::EffectivePolicyPtr& policy, broker::PolicyKind kind);
 // The merged settings of user and operator policy; empty if there is none.
 JsonMap policy_settings(const broker::PolicyList::EffectivePolicyPtr& policy);

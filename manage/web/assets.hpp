@@ -10,7 +10,7 @@ struct WebAsset {
   std::string_view path;
   std::string_view content_type;
   std::string_view content;
-  bool is_immutable;  // the path has a hash of the content
+  bool is_immutable;  // the path contains a hash of the content
 };
 
 std::span<const WebAsset> web_assets();

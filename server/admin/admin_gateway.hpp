@@ -20,15 +20,15 @@
 
 namespace warren::server {
 
-// Owns every pending request, and answers it once: with its result, or with an error when its time is up. Lives on the
-// NodeAdmin's thread, whose context it gets. Requires: the constructor's references outlive it.
+// Owns every pending request, and answers it once: with its result, or with an error when its time is up. Runs on the
+// NodeAdmin's thread and io_context. Requires: the constructor's references outlive it.
 class AdminGateway {
  public:
   AdminGateway(NodeAdmin& admin, std::string node, LoginBackends& backends, LoginCookies cookies,
                boost::asio::io_context& context);
 
-  // Calls `answer` once, on the NodeAdmin's thread. Another node runs the request if it names one. `author`: for the
-  // log (change_log.hpp).
+  // Runs a request, forwarding it if it names another node. Calls `answer` once, on the NodeAdmin's thread. `author`:
+  // for the audit log (change_log.hpp).
   void on_request(const manage::OperationRequest& request, std::string_view author, ResultHandler answer);
   // For HttpSite::on_login and HttpSite::on_request. The handlers are callable from any thread.
   HttpRequestHandler http_login_handler() { return on_own_thread(&AdminGateway::log_in); }
@@ -57,17 +57,18 @@ class AdminGateway {
   HttpRequestHandler on_own_thread(HttpMethod method);
   void log_in(const HttpCaller& caller, const ApiRequestPtr& request, const HttpResultHandler& answer);
   void log_in_by_cookie(const HttpCaller& caller, manage::ApiRequest& request, HttpLogins::LoginHandler done);
-  // Checks what the user may do at present, and answers the request if it is refused.
+  // Checks the user's current permissions. Calls `on_permitted`, or answers the request with the refusal.
   void authorize(const ApiRequestPtr& request, const HttpResultHandler& answer,
                  const std::function<void()>& on_permitted);
-  // Asks the user's backend the new questions of the user, and then calls `again`. False: there are none.
+  // Sends the user's pending permission questions to the backend, and then calls `again`. Returns false if there are
+  // none.
   bool ask_for_user(const manage::RequestUserPtr& user, std::function<void()> again);
   // Calls `done` with the final reply, on this thread.
   void ask_backend(access::BackendRequest request, std::function<void(const access::BackendReply&)> done);
   void run_authorized(const ApiRequestPtr& request, const HttpResultHandler& answer);
   void run_http(const HttpCaller& caller, const ApiRequestPtr& request, const HttpResultHandler& answer);
   void run_here(const manage::OperationRequest& request, std::string_view author, ResultHandler answer);
-  // `change`: for the log, if the request changes something.
+  // Starts a request. `change` describes it in the audit log if it changes something.
   void run(manage::RequestStep step, manage::RequestUserPtr user, Change change, HttpResultHandler answer);
   // Answers the request if the step is its result. Ignores requests that were answered already.
   void run_step(RequestId id, manage::RequestStep step);
@@ -79,13 +80,13 @@ class AdminGateway {
   struct LongText {
     std::shared_ptr<manage::TextSource> source;
     manage::RequestUserPtr user;
-    std::string part = {};                  // not yet passed on
+    std::string part = {};  // text that has not been sent yet
     std::set<std::string> unanswered = {};  // nodes whose rows are missing so far
   };
   using PartHandler = std::function<void(Result<std::string, manage::AdminError> part, bool is_last)>;
   // Runs steps until there is enough text for a part. Other work of the thread comes between the steps.
   void produce_part(const std::shared_ptr<LongText>& text, manage::Rows rows, PartHandler on_part);
-  // Callable from any thread.
+  // Returns a reader for the text. The reader is callable from any thread.
   TextReader reader_of(std::shared_ptr<LongText> text);
 
   boost::asio::io_context& context_;
@@ -98,7 +99,7 @@ class AdminGateway {
   PendingLogouts logouts_;
   RequestId last_id_ = 0;
   bool has_had_changes_ = false;
-  std::map<RequestId, PendingRequest> pending_;  // also in the order of their deadlines
+  std::map<RequestId, PendingRequest> pending_;  // id order is also deadline order
   boost::asio::steady_timer timer_;              // expires at the first deadline
 };
 

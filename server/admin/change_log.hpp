@@ -12,32 +12,33 @@
 
 namespace warren::server {
 
-// The authors of requests without a user: on the control socket, on that of another node, and at the start.
+// The authors logged for requests without a user: from the control socket, forwarded by another node, and at startup.
 inline constexpr std::string_view kToolAuthor = "warrenctl";
 inline constexpr std::string_view kRemoteToolAuthor = "warrenctl on another node";
 inline constexpr std::string_view kFileAuthor = "load_definitions";
 
 struct Change {
   std::string operation;
-  std::string object;             // "queue 'q', vhost '/'"; only arguments that cannot be secret
-  std::string author;             // of author_of(), or one of those above
-  bool is_always_logged = false;  // even if the request changes nothing
+  std::string object;  // such as "queue 'q', vhost '/'"; contains only arguments that cannot be secret
+  std::string author;  // from author_of(), or one of the constants above
+  bool is_always_logged = false;  // logged even if the request changes nothing
 };
 
-// "user 'guest' from 127.0.0.1"
+// Returns a description such as "user 'guest' from 127.0.0.1".
 std::string author_of(std::string_view user, std::string_view address);
 
 Change change_of(const manage::OperationRequest& request, std::string_view author);
-// A command of warrenctl over HTTP counts as that command. Requires: authorize() permits the request.
+// Describes an HTTP request. A warrenctl command sent over HTTP is logged as that command. Requires: authorize()
+// permits the request.
 Change change_of(const manage::ApiRequest& request, std::string_view address);
 
-// "HTTP access denied: user 'eve' from 192.0.2.7 may not run delete_user: username 'guest'"
+// Returns a line such as "HTTP access denied: user 'eve' from 192.0.2.7 may not run delete_user: username 'guest'"
 std::string describe_refusal(const manage::ApiRequest& request, std::string_view user, std::string_view address);
 
 bool changes_something(const manage::ShardQuery& query);
 
-// "admin: delete_queue: queue 'q', vhost '/': done by user 'guest' from 127.0.0.1". A request that failed may have
-// changed a part.
+// Returns a line such as "admin: delete_queue: queue 'q', vhost '/': done by user 'guest' from 127.0.0.1". A request
+// that failed may have been partly applied.
 LogLine describe_change(const Change& change, bool has_succeeded);
 
 }  // namespace warren::server

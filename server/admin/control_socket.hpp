@@ -26,12 +26,12 @@ class ControlSocket {
   ControlSocket(const ControlSocket&) = delete;
   ControlSocket& operator=(const ControlSocket&) = delete;
 
-  // Opens NODE.sock in the directory and replaces the socket of a process that has ended. Returns an error text; empty:
-  // it is open.
+  // Opens NODE.sock in the directory and replaces the socket of a process that has ended. Returns an error message, or
+  // an empty string on success.
   std::string open(const std::string& directory, const std::string& node);
   // Accepts no new clients; pending requests still get their responses. The pid file stays until the process ends.
   void close();
-  // The process restarts with the same pid: the destructor keeps the pid file.
+  // Makes the destructor keep the pid file, because the process restarts with the same pid.
   void keep_pid_file() { keep_pid_file_ = true; }
 
   const std::string& path() const { return path_; }
@@ -47,9 +47,9 @@ class ControlSocket {
   boost::asio::steady_timer retry_timer_;
   std::shared_ptr<std::size_t> client_count_;
   std::shared_ptr<bool> alive_;  // false after destruction: late handlers must not touch this object
-  std::string path_;             // empty: not open
+  std::string path_;  // empty while the socket is not open
   bool keep_pid_file_ = false;
-  std::string pid_path_;  // empty: never opened
+  std::string pid_path_;  // empty if the socket was never opened
 };
 
 }  // namespace warren::server

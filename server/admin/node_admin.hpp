@@ -33,7 +33,7 @@
 
 namespace warren::server {
 
-// Operations of the process, called on the NodeAdmin's thread.
+// Callbacks into the process, invoked on the NodeAdmin's thread.
 struct ProcessControl {
   std::function<void()> stop;                             // like SIGTERM
   std::function<void()> restart;                          // restarts with the identity that is now on disk
@@ -47,10 +47,10 @@ struct ProcessControl {
   std::function<bool()> is_untouched;  // see cluster::MembershipView
   // Runs the writes of the identity file on another thread, in their order. A stop waits for them.
   std::function<void(std::function<void()>)> post_identity_write;
-  // Both call `answer` later, on the NodeAdmin's thread.
+  // Both callbacks call `answer` later, on the NodeAdmin's thread.
   std::function<void(manage::ProcessCommand, std::function<void(manage::NodeReply)> answer)> run;
   std::function<void(manage::WriteBackup, std::function<void(manage::NodeReply)> answer)> write_backup;
-  std::function<bool(std::uint64_t rpc_id, const std::string& request)> on_backup_rpc;  // false: it is another RPC
+  std::function<bool(std::uint64_t rpc_id, const std::string& request)> on_backup_rpc;  // returns false for other RPCs
 };
 
 // Drives cluster/membership. Runs on the thread of the first shard, where it also calls its handlers. Requires: the
@@ -66,9 +66,9 @@ class NodeAdmin {
             const std::vector<std::unique_ptr<ShardThread>>& threads, PeerDriver& peer_driver,
             PasswordHasher& passwords, ProcessControl process);
 
-  // `user` is the author of the changes in their events.
+  // Runs a node command. Events about its changes name `user` as their author.
   void run(manage::NodeCommand request, access::PrincipalPtr user, ReplyHandler answer);
-  // As a client of this node, with the rights of the user.
+  // Runs an AMQP task as a client of this node, with the user's permissions.
   void run(manage::AmqpTask task, const manage::RequestUser& user, std::string vhost,
            std::function<void(manage::AmqpTaskResult)> done);
   // Collects rows from every shard of every running node.
@@ -77,7 +77,7 @@ class NodeAdmin {
   void run_local(const manage::ShardQuery& query, RowsHandler found);
   // Runs the request on the node that it names.
   void forward(const manage::OperationRequest& request, ResultHandler answer);
-  // Runs requests that other nodes pass on.
+  // Sets the handler for requests that other nodes forward to this one.
   void set_run(RequestForwarder::RunHandler run) { forwarder_.set_run(std::move(run)); }
   LinkDriver& links() { return links_; }
   const manage::AdminRules& rules() const { return settings_.admin_rules; }
@@ -87,16 +87,16 @@ class NodeAdmin {
   bool app_running() const { return view().is_app_running(); }
   manage::NodeCondition condition() const;
   manage::ClusterStatus cluster_status() const;
-  // Without the counts of damage.
+  // Returns the process status, without the damage counts.
   manage::ProcessStatus process_status() const;
 
-  // Effects of shards that answer requests. Findings may come from any shard.
+  // Handle the shard effects that answer requests. Findings may come from any shard.
   void on_replies(std::vector<cluster::AdminReply>& replies);
   void on_serving_changed(bool on) { step(cluster::ServingChanged{on}); }
   void on_query_results(std::vector<shard::QueryResult> results);
-  // Handles an RPC of another node. False: it is not for this class.
+  // Handles an RPC from another node. Returns false if the RPC is not for this class.
   bool on_rpc(std::uint64_t rpc_id, const std::string& request);
-  // This process has learnt of other nodes for the first time.
+  // Called when this process first learns of other nodes.
   void on_first_peers(const std::vector<broker::NodeDefinition>& peers);
 
  private:
@@ -109,8 +109,8 @@ class NodeAdmin {
   // The sender of a command.
   struct Requester {
     access::PrincipalPtr user;  // the author of its proposals; not null
-    ReplyHandler answer;        // null: answered
-    bool is_broker = false;     // its proposals name no user
+    ReplyHandler answer;  // null once the request is answered
+    bool is_broker = false;  // the broker itself is the sender, so its proposals name no user
   };
 
   template <class Command>
@@ -119,7 +119,8 @@ class NodeAdmin {
     step(cluster::OperatorRequest{hold(std::move(from)), std::move(command)});
   }
   void on(cluster::StopApp& command, Requester& from);
-  // Until the cluster lists this node as down, it still counts for the majorities of its queues.
+  // Answers once the cluster lists this node as down, or at `latest`. Until then, the node still counts toward the
+  // majorities of its queues.
   void answer_when_down(ReplyHandler answer, Instant latest);
   void on(manage::ChangeCatalog& request, Requester& from);
   void on(manage::ChangeCatalogTogether& request, Requester& from);
@@ -138,27 +139,27 @@ class NodeAdmin {
   }
   void on(manage::GetClusterStatus&, Requester& from) { from.answer(cluster_status()); }
   void on(manage::GetProcessStatus&, Requester& from) { collect_status(std::move(from.answer)); }
-  // process_status() with the counts of damage, unless a shard does not answer soon. Calls `done` later.
+  // Calls `done` later with process_status() and the damage counts, which are omitted if a shard does not answer soon.
   void collect_status(std::function<void(manage::ProcessStatus)> done);
 
   const shard::Shard& shard() const;
   cluster::MembershipView view() const {
     return {identity_, catalog(), *shard().controller(), identity_.is_provisional && process_.is_untouched()};
   }
-  // Returns the number under which reply() finds the handler.
+  // Stores a pending request, and returns the number by which reply() finds it.
   std::uint64_t hold(Requester from);
   void reply(std::uint64_t request, manage::NodeReply reply);
-  // The author is the user of the held request.
+  // Proposes the command in the name of the held request's user.
   void propose(std::uint64_t request, broker::Command command);
-  // Requires: the command has a fast password hash.
+  // Replaces the command's password hash with a slow one, and proposes it. Requires: the command contains a fast hash.
   void propose_with_slow_hash(std::uint64_t request, broker::Command command);
 
   struct Import {
     manage::ImportRun run;
     Requester from;
-    std::deque<registry::Call> registry_calls;  // follow the commands, which may create their vhosts
+    std::deque<registry::Call> registry_calls;  // run after the commands, which may create their vhosts
     bool returns_counts = false;
-    std::size_t calls_in_turn = 0;  // of continue_import(), since this thread has last done other work
+    std::size_t calls_in_turn = 0;  // calls of continue_import() since this thread last did other work
   };
   // Reads the next part of a file, and at its end starts the import. Other work of this thread runs in between.
   void continue_reading(std::shared_ptr<manage::ImportReader> reader, Requester from, bool returns_counts);
@@ -172,7 +173,7 @@ class NodeAdmin {
   void store_identity(std::function<Result<Done, std::string>()> write,
                       std::function<void(const std::string& error)> done);
   void reply_to_operator(cluster::OperatorReply one);
-  // The node has the data of a backup, and has not served since.
+  // Whether the node's data was restored from a backup, and the node has not served since.
   bool is_restoring() const;
   void continue_restore();
   void force_recovery();
@@ -184,7 +185,7 @@ class NodeAdmin {
   void apply_effects(cluster::FormationServiceEffects effects);
   // Sends the query to another node, and adds its rows to the listing `number`.
   void query_node(const broker::NodeDefinition& node, const manage::ShardQuery& query, std::uint64_t number);
-  // Passes the result to the membership operations.
+  // Asks `node` for its empty queues, and passes the result to the membership operations.
   void find_empty_queues(NodeId node);
   bool on_query(std::uint64_t rpc_id, const std::string& request);
   void on_rows(std::uint64_t number, manage::Rows rows);
@@ -204,17 +205,17 @@ class NodeAdmin {
   std::map<std::uint64_t, Requester> pending_replies_;
   std::map<std::uint64_t, PendingListing> pending_listings_;
   cluster::MembershipOperations operations_;
-  std::optional<cluster::ForcedBoot> forced_boot_;  // none: not requested, or finished
+  std::optional<cluster::ForcedBoot> forced_boot_;  // nullopt if not requested, or finished
   cluster::MembershipCheck membership_check_;
   DnsSeeds dns_seeds_;
   cluster::FormationService formation_service_;
   boost::asio::steady_timer check_timer_;
-  Instant refused_since_ = kNever;  // by a peer that knows another process of this node
+  Instant refused_since_ = kNever;  // since when a peer that knows another process of this node has refused it
   struct {
     bool has_logged_wait = false;
-    bool is_forced = false;  // by an operator: the copies of the backup count, so the node keeps its roles
+    bool is_forced = false;  // forced by an operator: the backup's replicas count, so the node keeps its roles
   } restore_;
-  std::uint64_t conversion_ = 0;  // the force_boot that turns this ram node into a disc node; zero: none
+  std::uint64_t conversion_ = 0;  // the force_boot request that turns this ram node into a disc node, or 0
 };
 
 }  // namespace warren::server

@@ -12,7 +12,7 @@
 
 namespace warren::server {
 
-// Gets the description of an exception, and must fail the request or connection that the computation was for.
+// Receives an exception's description, and must fail the request or connection that the computation was for.
 using ExceptionHandler = std::function<void(std::string_view description)>;
 
 // Calls compute() on another thread, which also destroys it, and after that then() on the executor. If compute()

@@ -13,11 +13,11 @@ class HttpServer;
 class RegistryServer;
 struct Settings;
 
-// An IPv6 address gets brackets.
+// Formats an address as a listener's interface: an IPv6 address gets brackets.
 std::string interface_of(const std::string& address);
 
-// `registry`: null: it is off. Callable from any thread. Requires: the cluster port is open, and the HTTP server has
-// all its sites.
+// `registry` is null if the registry is disabled. Callable from any thread. Requires: the cluster port is open, and all
+// sites have been added to the HTTP server.
 std::vector<cluster::ListenerInfo> open_listeners(const Settings& settings, const AmqpListeners& amqp,
                                                   const HttpServer& http, const RegistryServer* registry);
 

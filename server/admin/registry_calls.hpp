@@ -1,4 +1,4 @@
-// Sends the calls of administrative requests to the node's registry, as its client zero.
+// Sends the registry calls of administrative requests to the node's registry, as client number zero.
 #pragma once
 
 #include <cstdint>
@@ -21,8 +21,8 @@ class RegistryCalls {
 
   // Runs the call with the permissions of the user.
   void run(registry::Call call, access::PrincipalPtr user, std::function<void(registry::Outcome)> done);
-  // Runs the calls as an operator, in their order and several at a time. No more are begun after an error, and done()
-  // gets the first one.
+  // Runs the calls as an operator, in order and several at a time. Starts no more after an error, and passes the first
+  // error to done().
   void run_all(std::deque<registry::Call> calls, std::function<void(registry::MaybeError)> done);
   // Removes the responses to these calls from the registry's outputs, and handles them.
   void take_responses(std::vector<registry::Output>& outputs);

@@ -1,4 +1,4 @@
-// The result of an administrative request during which a library has thrown; see base/exception_guard.hpp.
+// The result of an administrative request that failed because a library threw; see base/exception_guard.hpp.
 #pragma once
 
 #include <string_view>

@@ -1,4 +1,5 @@
-// Passes requests of operators on to other nodes with the same cluster secret, members or not, and runs theirs.
+// Forwards operator requests to other nodes with the same cluster secret, members or not, and runs the requests that
+// they forward.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -13,21 +14,21 @@
 
 namespace warren::server {
 
-// Lives on the thread of the peers. Requires: they outlive it.
+// Runs on the PeerNetwork's thread. Requires: the PeerNetwork outlives it.
 class RequestForwarder {
  public:
   using RunHandler = std::function<void(const manage::OperationRequest&, ResultHandler)>;
 
-  // `context`: of their thread.
+  // `context`: the io_context of the PeerNetwork's thread.
   RequestForwarder(PeerNetwork& peers, boost::asio::io_context& context) : peers_(peers), context_(context) {}
 
-  // `run` runs requests of other nodes here. Until it is set, they are rejected.
+  // Sets the handler for requests from other nodes. Until it is set, they are rejected.
   void set_run(RunHandler run) { run_ = std::move(run); }
-  // The node is about to restart. Later requests of operators get the answer of a node that is starting.
+  // Called when the node is about to restart. Later requests get the same error as on a starting node.
   void on_restart() { is_restarting_ = true; }
-  // Calls `answer` once. Requests and results have kRpcBytesMax at most, and a result must arrive within two minutes.
+  // Calls `answer` once. Requests and results are limited to kRpcBytesMax, and a result must arrive within two minutes.
   void forward(const manage::OperationRequest& request, const cluster::SeedAddress& to, ResultHandler answer);
-  // False: the RPC is no request of an operator.
+  // Returns false if the RPC is not an operator request.
   bool on_rpc(std::uint64_t rpc_id, const std::string& bytes);
 
  private:

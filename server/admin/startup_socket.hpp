@@ -1,4 +1,4 @@
-// The control socket of a node whose broker has not started yet: it recovers its data, or looks for its cluster.
+// The control socket of a node whose broker has not started yet, because it is recovering or looking for its cluster.
 #pragma once
 
 #include <atomic>
@@ -25,22 +25,22 @@ class StartupSocket {
   StartupSocket(const Settings& settings, std::string run_dir);
   ~StartupSocket();
 
-  // Sets the status for operators: what the node does or waits for, as part of a sentence, and the missing nodes.
+  // Sets the status that operators see: a phrase for what the node is doing or waiting for, and the missing nodes.
   void set_status(std::string waits_for, std::vector<std::string> missing = {});
-  // An operator wants the node to start without the missing nodes.
+  // Whether an operator has told the node to start without the missing nodes.
   bool is_forced() const { return is_forced_; }
-  // The node has found its cluster, so further commands wait for its own socket. Returns whether the broker should
-  // start; false: an operator has stopped it meanwhile.
+  // Called when the node has found its cluster; further commands then wait for its regular socket. Returns whether the
+  // broker should start, which is false if an operator has stopped it meanwhile.
   bool end_search();
-  // Keeps the process from ending while the result lives. The node's thread must hold it while it writes a file that
-  // the end removes, or that file could appear after its removal.
+  // Keeps the process from exiting while the lock is held. The node's thread must hold it while it writes a file that
+  // is removed on exit; otherwise the file could appear after its removal.
   [[nodiscard]] std::unique_lock<std::mutex> defer_exit() { return std::unique_lock(exit_mutex_); }
-  // The node opens its own socket now: the pid file stays.
+  // Keeps the pid file, because the node is about to open its regular socket.
   void keep_pid_file() { control_socket_.keep_pid_file(); }
 
  private:
   void on_request(const manage::OperationRequest& request, const ResultHandler& answer);
-  // Whether the error of this request will end without an operator.
+  // Whether this request will eventually succeed without an operator's action.
   bool is_worth_retrying(const manage::OperationRequest& request);
   // Only `doctor` has a result; other steps that need shards end with an error.
   manage::AdminResult result_without_shards(const manage::RequestStep& step);
@@ -58,11 +58,11 @@ class StartupSocket {
   std::mutex exit_mutex_;    // held by end_process() until the process has ended
   std::mutex status_mutex_;  // guards the status for operators
   std::string waits_for_ = "its data to be read";
-  bool ends_without_operator_ = true;  // the wait ends without an operator
+  bool ends_without_operator_ = true;
   std::vector<std::string> missing_nodes_;
-  bool is_app_stopped_ = false;  // by stop_app, until start_app or force_boot
+  bool is_app_stopped_ = false;  // set by stop_app; cleared by start_app or force_boot
   std::atomic<bool> is_forced_ = false;
-  const broker::Catalog catalog_;  // empty
+  const broker::Catalog catalog_;  // always empty
   boost::asio::io_context context_{1};
   SignalReader signals_;
   ControlSocket control_socket_;

@@ -12,8 +12,8 @@ namespace warren::server {
 
 class ShardThread;
 
-// The connection has the rights of the user. Calls `done` once, on the context's thread, after 30 s at the
-// latest. Requires: the thread runs until then.
+// Runs the task with the user's permissions. Calls `done` once, on the context's thread, after 30 s at the latest.
+// Requires: `thread` runs until then.
 void run_task(ShardThread& thread, boost::asio::io_context& context, manage::AmqpTask task,
               const manage::RequestUser& user, std::string vhost, std::function<void(manage::AmqpTaskResult)> done);
 

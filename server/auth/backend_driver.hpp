@@ -1,4 +1,4 @@
-// The interface of an external backend, for the thread for logins.
+// The interface through which the authentication thread uses an external backend.
 #pragma once
 
 #include <functional>
@@ -11,7 +11,7 @@
 
 namespace warren::server {
 
-// Lives on that thread.
+// Runs on the authentication thread.
 class BackendDriver {
  public:
   using ReplyHandler = std::function<void(access::BackendReply)>;
@@ -21,7 +21,7 @@ class BackendDriver {
   virtual auth::BackendQueue::Limits queue_limits() const = 0;
   // Returns the reply if it needs no I/O. Such a request does not wait behind others.
   virtual std::optional<access::BackendReply> answer_at_once(const access::BackendRequest&) { return std::nullopt; }
-  // Calls `done` once on the same thread, after this call and within the timeout.
+  // Sends the job's request. Calls `done` once on the same thread, after this call returns and within the timeout.
   virtual void ask(auth::BackendQueue::JobPtr job, ReplyHandler done) = 0;
 };
 
@@ -31,7 +31,7 @@ inline access::BackendReply reply_after_exception(std::string_view description) 
   return access::BackendReply::failure("internal error");
 }
 
-// Lookups of a backend's host have their own line (Lookup::start), which no vhost can have.
+// The name of the lookup queue (Lookup::start) for backend hosts. No vhost can have this name.
 inline const std::string kBackendLookups{"\0backends", 9};
 
 }  // namespace warren::server

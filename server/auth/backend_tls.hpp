@@ -1,4 +1,4 @@
-// TLS to a backend.
+// TLS for connections to an authentication backend.
 #pragma once
 
 #include <memory>
@@ -14,11 +14,11 @@ namespace warren::server {
 // Reads its files again from time to time, so that renewed certificates need no restart. Thread-safe.
 class BackendTls {
  public:
-  // `section`: the common part of the settings' names. Throws std::runtime_error if a file cannot be used.
+  // `section`: the common prefix of the setting names. Throws std::runtime_error if a file cannot be used.
   BackendTls(BackendTlsSettings settings, std::string section);
 
-  // Returns a session that checks the certificate and the host as the settings say; null: the host name is invalid.
-  // Requires: as for TlsSession.
+  // Returns a session that verifies the certificate and host name as configured, or null if the host name is invalid.
+  // The preconditions are those of TlsSession.
   std::unique_ptr<TlsSession> begin_session(int socket, const std::string& host);
 
  private:

@@ -13,7 +13,7 @@
 
 namespace warren::server {
 
-// No call blocks beyond the deadline, or after the stop. After the first failure every call fails.
+// No call blocks beyond the deadline, or once `stop` is signalled. After the first failure, every call fails.
 class BlockingStream {
  public:
   // `stop`: a descriptor that becomes readable when all calls must end. Requires: it outlives this.
@@ -22,10 +22,10 @@ class BlockingStream {
   BlockingStream(const BlockingStream&) = delete;
   BlockingStream& operator=(const BlockingStream&) = delete;
 
-  // For the following calls together.
+  // Sets the deadline and the input limit for all following calls together.
   void set_limits(Instant deadline, std::size_t input_bytes_max);
 
-  // Call it once, before the other ones. Each returns false or none after a failure.
+  // Call once, before any other I/O. On failure, this and the following functions return false or nullopt.
   bool connect(const std::string& host, std::uint16_t port);
   bool start_tls(BackendTls& tls, const std::string& host);
   // Both transfer at least one byte.
@@ -33,16 +33,17 @@ class BlockingStream {
   std::optional<std::size_t> write(std::string_view bytes);
 
   int socket() const { return socket_; }
-  // Empty: there was none.
+  // The reason for the first failure; empty if there was none.
   const std::string& failure() const { return failure_; }
 
  private:
   using Error = boost::system::error_code;
 
-  // Repeats `attempt` while it sets would_block. `for_output`: it then waits for a writable socket.
+  // Repeats `attempt` while it sets would_block. In between, waits for the socket to be writable if `for_output` is
+  // set, and otherwise readable.
   template <class Attempt>
   std::optional<std::size_t> transfer(bool for_output, const Attempt& attempt);
-  // Returns false at the time, or after the stop.
+  // Waits for the socket. Returns false if `until` is reached or `stop` is signalled.
   bool wait(bool for_output, Instant until) const;
   bool fail(std::string why);
 

@@ -11,7 +11,7 @@
 
 namespace warren::server {
 
-// While the provider is down, the last metadata serves. Requires: the client outlives it.
+// Keeps using the last metadata while the provider is down. Requires: the HTTP client outlives it.
 class Discovery {
  public:
   using Found = Result<auth::ProviderMetadata, std::string>;
@@ -32,7 +32,7 @@ class Discovery {
   std::vector<std::function<void(const Found&)>> waiting_;  // not empty during a download
 };
 
-// Returns the body of a response with status 200, or else why there is none.
+// Returns the body of a response with status 200, or an error that says why there is none.
 Result<std::string_view, std::string> document_in(const Result<HttpClient::Response, std::string>& response);
 
 }  // namespace warren::server

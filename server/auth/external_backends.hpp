@@ -1,4 +1,4 @@
-// The thread for logins: it asks the external backends, so that no shard waits for one.
+// The authentication thread, which queries the external backends so that no shard waits for them.
 #pragma once
 
 #include <array>
@@ -19,17 +19,17 @@
 
 namespace warren::server {
 
-// Its public functions are callable from any thread. Handlers run on its own one, unless this object is destroyed
-// before.
+// Public functions are callable from any thread. Handlers run on the authentication thread, unless this object is
+// destroyed first.
 class ExternalBackends {
  public:
-  // Needs no backend to be up, and sends nothing before start(). Throws std::runtime_error if a file or a library
+  // Sends nothing before start(), so the backends need not be up. Throws std::runtime_error if a file or a library
   // cannot be used.
   ExternalBackends(LoginSettings settings, const access::LoginRules& rules);
   ~ExternalBackends();
 
   void start();
-  // Requires: the rules use the backend of the request.
+  // Requires: the rules include the request's backend.
   void ask(access::BackendRequest request, auth::Asker asker);
   // Requires: single sign-on is enabled.
   void sign_on(SignOnRequest request, SignOnHandler done);
@@ -44,11 +44,11 @@ class ExternalBackends {
     auth::BackendQueue queue;
     boost::asio::steady_timer timer;
     Instant timer_at = kNever;
-    manage::BackendStatus status;  // only the own thread changes it, under the mutex
-    // The request of status.last_error: what it has asked about, or none for a login, and when it has failed.
+    manage::BackendStatus status;  // changed only by the authentication thread, under the mutex
+    // The request that caused status.last_error: its resource (nullopt for authentication), and when it failed.
     std::optional<access::Resource> failed_resource;
     Instant failed_at = 0;
-    bool is_unresponsive = false;  // its last request has failed after a long wait
+    bool is_unresponsive = false;  // the last request failed after a long wait
   };
 
   void add_slot(access::Backend backend, std::unique_ptr<BackendDriver> driver);
@@ -60,7 +60,7 @@ class ExternalBackends {
   void count(BackendSlot& slot, const access::BackendReply& reply, Instant time_ms);
   void update_health(BackendSlot& slot, const access::BackendRequest& request, const access::BackendReply& reply,
                      Instant now);
-  // Logs a change. An empty error: the backend has answered.
+  // Records the backend's error, and logs it if it has changed. An empty error means that the backend has answered.
   void set_last_error(BackendSlot& slot, const std::string& error);
 
   const LoginSettings settings_;
@@ -68,9 +68,9 @@ class ExternalBackends {
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_{context_.get_executor()};
   const Secret request_key_;  // see auth::key_of()
   auth::AnswerCache cache_;
-  std::optional<HttpClient> provider_client_;  // none: no tokens are accepted
+  std::optional<HttpClient> provider_client_;  // nullopt unless OAuth 2 tokens are accepted
   std::optional<SignOn> sign_on_;
-  std::array<std::optional<BackendSlot>, access::kBackends> slots_;  // none: the backend is not in use
+  std::array<std::optional<BackendSlot>, access::kBackends> slots_;  // nullopt for backends that are not in use
   mutable std::mutex mutex_;
   std::thread thread_;
 };

@@ -1,4 +1,4 @@
-// Requests to the HTTP service and to the provider of tokens.
+// The HTTP client for the `http` authentication backend and the OAuth 2 provider.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -23,15 +23,15 @@ class HttpStream;
 class HttpClient {
  public:
   struct Limits {
-    Instant timeout_ms = kBackendTimeout_ms;  // for all steps of a request
+    Instant timeout_ms = kBackendTimeout_ms;  // for a whole request
     Instant connection_timeout_ms = kBackendTimeout_ms;
-    std::size_t body_bytes = 0;  // of a response
+    std::size_t body_bytes = 0;  // the maximum size of a response body
   };
   struct Response {
     unsigned status = 0;
     std::string body;
   };
-  // The error says why there is no response, and has neither the query nor the login of the URL.
+  // The error says why there is no response. It contains neither the URL's query nor its credentials.
   using ResponseHandler = std::function<void(Result<Response, std::string>)>;
   static constexpr std::size_t kIdleConnectionsMax = 64;
 
@@ -39,8 +39,8 @@ class HttpClient {
   HttpClient(boost::asio::io_context& context, Limits limits, BackendTlsSettings tls, std::string tls_section);
   ~HttpClient();
 
-  // Sends a GET, or a POST if there is a form. Calls `done` once, after this call. A login in the URL becomes the
-  // header Authorization. `page_origin`: for the header Origin; empty: none. Requires: auth::is_http_url().
+  // Sends a GET, or a POST if there is a form. Calls `done` once, after this call returns. Credentials in the URL
+  // become the Authorization header. `page_origin`: the Origin header, if not empty. Requires: auth::is_http_url().
   void send(const Secret& url, const std::optional<Secret>& form, ResponseHandler done,
             std::string_view page_origin = {});
 
@@ -52,7 +52,7 @@ class HttpClient {
     Instant since;
   };
 
-  // Null: there is none.
+  // Returns an idle connection to the origin, or null if there is none.
   std::unique_ptr<HttpStream> take_idle(const std::string& origin);
   void keep_idle(const std::string& origin, std::unique_ptr<HttpStream> stream);
 

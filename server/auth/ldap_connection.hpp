@@ -1,4 +1,5 @@
-// One connection to a directory. OpenLDAP's library has the protocol, and Warren the socket, TLS and the timeouts.
+// One connection to an LDAP server. OpenLDAP's library implements the protocol; Warren handles the socket, TLS and
+// timeouts.
 #pragma once
 
 #include <memory>
@@ -13,20 +14,20 @@ struct ldap;
 
 namespace warren::server {
 
-// Loads the library, which a node without LDAP does not need in its memory. Returns why that fails; empty: it is
-// loaded.
+// Loads the library on demand, so that nodes without LDAP do not keep it in memory. Returns an error message, or an
+// empty string on success.
 std::string load_ldap_library();
 
-// Its calls block. Requires: the library is loaded, and the constructor's references outlive it.
+// All calls block. Requires: the library is loaded, and the constructor's references outlive this object.
 class LdapConnection final : public auth::Directory {
  public:
-  // Connects at its first use. `stop`: as for BlockingStream.
+  // Connects on first use. `stop`: as for BlockingStream.
   LdapConnection(std::string host, const LdapSettings& settings, BackendTls& tls, int stop);
   ~LdapConnection() override;
 
   // Call it before each request. Requires: the trace exists until the request ends.
   void begin_request(Instant deadline, auth::Trace& trace);
-  // It is of no further use, and another connection may succeed.
+  // Whether this connection has become unusable, although a new one may succeed.
   bool is_broken() const { return is_broken_; }
 
   Answer<Done> bind(const std::string& name, const Secret& password, bool may_skip) override;
@@ -34,7 +35,7 @@ class LdapConnection final : public auth::Directory {
 
  private:
   Answer<Done> open();
-  // `code`: of the library. `operation`: a phrase.
+  // Converts the library's result `code` to a reply. `operation`: a phrase that names what failed.
   access::BackendReply failure_of(std::string_view operation, int code);
   std::string text_of(int code) const;
 
@@ -44,7 +45,8 @@ class LdapConnection final : public auth::Directory {
   BlockingStream stream_;
   ::ldap* session_ = nullptr;  // null: not connected
   auth::Trace* trace_ = nullptr;
-  std::optional<std::pair<std::string, Secret>> kept_bind_;  // the present identity, if a later bind may be skipped
+  // The current bind's identity, if repeating that bind may be skipped.
+  std::optional<std::pair<std::string, Secret>> kept_bind_;
   bool is_broken_ = false;
 };
 

@@ -1,4 +1,4 @@
-// The backend `ldap`: a pool of threads, each with one connection to the directory.
+// The `ldap` backend: a pool of threads, each with one connection to the LDAP server.
 #pragma once
 
 #include <atomic>
@@ -11,7 +11,7 @@
 
 namespace warren::server {
 
-// A thread starts when all others are busy. Requires: the constructor's references outlive it.
+// Starts another thread when all are busy. Requires: the constructor's references outlive it.
 class LdapDriver final : public BackendDriver {
  public:
   // Throws std::runtime_error if the library or a file cannot be used.
@@ -20,7 +20,7 @@ class LdapDriver final : public BackendDriver {
   ~LdapDriver() override;
 
   auth::BackendQueue::Limits queue_limits() const override { return {settings_.connections_max, settings_.timeout_ms}; }
-  // Many queries only compare names, and the default ones are constant.
+  // Answers queries that need no LDAP server: many only compare names, and the default ones are constant.
   std::optional<access::BackendReply> answer_at_once(const access::BackendRequest& request) override;
   void ask(auth::BackendQueue::JobPtr job, ReplyHandler done) override;
 
@@ -31,9 +31,10 @@ class LdapDriver final : public BackendDriver {
   const LdapSettings& settings_;
   BackendTls tls_;
   int stop_ = -1;                              // an eventfd; see BlockingStream
-  std::atomic<std::size_t> first_server_ = 0;  // for new connections: the one after the last that has failed
+  // The server that new connections try first: the one after the last to fail.
+  std::atomic<std::size_t> first_server_ = 0;
   std::vector<std::unique_ptr<Worker>> workers_;
-  std::vector<Worker*> idle_;  // the last one has worked most recently, so its connection is still open
+  std::vector<Worker*> idle_;  // the last element worked most recently, so its connection is still open
 };
 
 }  // namespace warren::server

@@ -15,7 +15,7 @@ namespace warren::server {
 class ExternalBackends;
 struct Settings;
 
-// Thread-safe. Handlers are called on any thread, unless this object is destroyed before. A node without external
+// Thread-safe. Handlers are called on any thread, unless this object is destroyed first. A node without external
 // backends has no thread for them.
 class LoginBackends {
  public:
@@ -23,16 +23,16 @@ class LoginBackends {
   explicit LoginBackends(const Settings& settings);
   ~LoginBackends();
 
-  // Requests before it wait. Call it once.
+  // Starts processing requests; earlier ones wait until then. Call it once.
   void start();
 
-  // Requires: the settings use the backend of the request.
+  // Requires: the settings include the request's backend.
   void ask(access::BackendRequest request, auth::Asker asker);
   // For HttpSite::on_sign_on.
   void sign_on(SignOnRequest request, SignOnHandler done);
   PasswordHasher& passwords() { return passwords_; }
 
-  // Sets the counters of the backends and of slow hashes.
+  // Fills in the status counters for the backends and for slow password hashes.
   void describe(manage::ProcessStatus& status) const;
   // Settings that allow more than the operator is likely to want, for doctor.
   const manage::LoginRisks& risks() const { return risks_; }
@@ -42,7 +42,7 @@ class LoginBackends {
   const bool has_password_form_;
   const manage::LoginRisks risks_;
   PasswordHasher passwords_;
-  std::unique_ptr<ExternalBackends> external_;  // null: there are none
+  std::unique_ptr<ExternalBackends> external_;  // null if there are no external backends
 };
 
 }  // namespace warren::server

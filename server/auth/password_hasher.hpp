@@ -17,16 +17,16 @@
 
 namespace warren::server {
 
-// The password hash in the command if it is a fast one; otherwise null.
+// Returns the command's password hash if it is a fast hash, otherwise null.
 std::string* fast_hash_in(broker::Command& command);
-// Returns a slow hash with a random salt. It takes long. Requires: is_fast_hash().
+// Returns a slow hash with a random salt. This is expensive. Requires: is_fast_hash().
 std::string new_slow_hash(const std::string& fast_hash);
 
-// Sources of work take turns. When too much work is pending, the source with the most loses its newest. A password
-// that has matched is remembered as a fast hash, so later checks against the same slow hash need no work.
+// Serves the sources of work round-robin. When too much work is pending, the source with the most loses its newest job.
+// A password that has matched is cached as a fast hash, so later checks against the same slow hash are cheap.
 //
-// Thread-safe. Each handler is called once, on any thread, unless this object is destroyed before. It gets no value if
-// its work was dropped. The thread starts with the first work.
+// Thread-safe. Each handler is called once, on any thread, unless this object is destroyed first. It receives nullopt
+// if its job was dropped. The thread starts with the first job.
 class PasswordHasher {
  public:
   static constexpr std::size_t kPendingMax = 1024;
@@ -36,7 +36,7 @@ class PasswordHasher {
     std::string source;  // the client's address and user
     std::string hash;
     Secret password;
-    std::function<bool()> is_abandoned = nullptr;  // the client has left; called on the hasher's thread
+    std::function<bool()> is_abandoned = nullptr;  // whether the client has left; called on the hasher's thread
   };
   using CheckHandler = std::function<void(std::optional<bool> matches)>;
 
@@ -51,8 +51,8 @@ class PasswordHasher {
   void make_slow(std::string fast_hash, std::function<void(std::optional<std::string>)> done);
 
   struct Counts {
-    std::uint64_t waiting = 0;  // without the hash in progress
-    std::uint64_t dropped = 0;  // because too many were waiting
+    std::uint64_t waiting = 0;  // queued jobs, excluding the one in progress
+    std::uint64_t dropped = 0;  // jobs dropped because too many were waiting
   };
   Counts counts() const;
 
@@ -61,7 +61,7 @@ class PasswordHasher {
 
   void add(const std::string& source, Job job);
   void run();
-  // None: the password of this hash is not remembered.
+  // Returns whether the password matches, or nullopt if no password is cached for this hash.
   std::optional<bool> cached_match(const Check& check);
   std::optional<bool> compute(const Check& check);
 

@@ -1,4 +1,4 @@
-// Strings that only holders of a key can read or forge. OpenSSL does the cryptography.
+// Authenticated encryption of strings, with OpenSSL: only holders of the key can read or create them.
 #pragma once
 
 #include <optional>
@@ -11,7 +11,7 @@ namespace warren::server {
 
 // Encrypts with AES-256-GCM, a random nonce, and a key that is derived from `key` for this purpose alone.
 std::string seal(const Secret& text, const Secret& key, std::string_view purpose);
-// None: the bytes were not sealed with this key and purpose, or were changed.
+// Returns nullopt if the bytes were not sealed with this key and purpose, or were modified.
 std::optional<Secret> unseal(std::string_view sealed, const Secret& key, std::string_view purpose);
 
 }  // namespace warren::server

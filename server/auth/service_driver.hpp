@@ -1,4 +1,4 @@
-// The backend `http`.
+// The `http` authentication backend.
 #pragma once
 
 #include "server/auth/backend_driver.hpp"

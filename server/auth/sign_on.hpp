@@ -1,4 +1,4 @@
-// The node's part of the management UI's single sign-on. It stores nothing of a login, so any node can continue one.
+// The server side of the management UI's single sign-on. It is stateless, so any node can continue a sign-on.
 #pragma once
 
 #include <cstddef>
@@ -14,10 +14,10 @@
 
 namespace warren::server {
 
-// Lives on the thread for logins. Requires: the constructor's references outlive it.
+// Runs on the authentication thread. Requires: the constructor's references outlive it.
 class SignOn {
  public:
-  // Clients need no login for these steps.
+  // Limits the concurrent steps, because unauthenticated clients can start them.
   static constexpr std::size_t kRunningMax = 256;
   static constexpr std::size_t kRunningPerAddressMax = 32;
 
@@ -28,7 +28,7 @@ class SignOn {
   void run(const SignOnRequest& request, SignOnHandler done);
 
  private:
-  // With the endpoints of the settings.
+  // Returns the provider's metadata, with the configured endpoints applied.
   auth::ProviderMetadata completed(auth::ProviderMetadata provider) const;
   manage::HttpResponse start(const auth::ProviderMetadata& provider, const JsonMap& fields) const;
   void redeem(const auth::ProviderMetadata& provider, const JsonMap& fields, SignOnHandler done);
@@ -36,7 +36,7 @@ class SignOn {
   const LoginSettings& settings_;
   HttpClient& client_;
   Discovery discovery_;
-  std::multiset<std::string> running_;  // the address of each step
+  std::multiset<std::string> running_;  // the client address of each running step
 };
 
 }  // namespace warren::server

@@ -13,22 +13,22 @@
 
 namespace warren::server {
 
-// A token with a known key needs no provider. One with an unknown key waits for the next download of the keys.
-// Requires: the constructor's references outlive it.
+// A token signed with a known key is verified without the provider. One with an unknown key waits for the next download
+// of the keys. Requires: the constructor's references outlive it.
 class TokenDriver final : public BackendDriver {
  public:
-  // Anyone can send tokens with unknown keys, which must not flood the provider.
+  // The minimum time between downloads, so that tokens with unknown keys cannot flood the provider.
   static constexpr Instant kBetweenDownloads_ms = 5000;
-  // Then a key that the provider has withdrawn ends.
+  // Keys are downloaded again after this time, so that a key which the provider has withdrawn stops working.
   static constexpr Instant kRefreshAfter_ms = 3'600'000;
   static constexpr Instant kRetryAfter_ms = 30'000;
 
-  // Starts the first download, and calls `on_download` after each with its error; empty: none. Throws
-  // std::runtime_error if a key of the settings cannot be used.
+  // Starts the first download. After each download, calls `on_download` with its error, which is empty on success.
+  // Throws std::runtime_error if a configured key cannot be used.
   TokenDriver(boost::asio::io_context& context, const OauthSettings& settings, HttpClient& client,
               std::function<void(const std::string& error)> on_download);
 
-  // All tokens wait for the same download, so it is enough that the first one does.
+  // All tokens wait for the same download, so one running job is enough.
   auth::BackendQueue::Limits queue_limits() const override { return {1, kBetweenDownloads_ms + kBackendTimeout_ms}; }
   std::optional<access::BackendReply> answer_at_once(const access::BackendRequest& request) override;
   void ask(auth::BackendQueue::JobPtr job, ReplyHandler done) override;
@@ -50,15 +50,15 @@ class TokenDriver final : public BackendDriver {
   const OauthSettings& settings_;
   HttpClient& client_;
   const std::function<void(const std::string&)> on_download_;
-  std::optional<Discovery> discovery_;  // none: the settings name the keys or their URL
-  auth::SigningKeys own_keys_;          // of the settings
-  auth::SigningKeys provider_keys_;     // of the last download that has succeeded
-  std::vector<std::string> issuers_;    // the accepted ones; empty: any
+  std::optional<Discovery> discovery_;  // nullopt if the settings name the keys or their URL
+  auth::SigningKeys own_keys_;  // the keys from the settings
+  auth::SigningKeys provider_keys_;  // the keys from the last successful download
+  std::vector<std::string> issuers_;  // the accepted issuers; empty accepts any
   boost::asio::steady_timer timer_;     // starts the next download
   bool is_downloading_ = false;
-  Instant download_began_at_ = -kBetweenDownloads_ms;  // of the last one, which may still run
-  std::string download_error_;                         // of the last one that has ended
-  auth::BackendQueue::JobPtr job_;                     // null: none waits
+  Instant download_began_at_ = -kBetweenDownloads_ms;  // the start of the latest download, which may still be running
+  std::string download_error_;  // the error of the last finished download
+  auth::BackendQueue::JobPtr job_;  // the job that waits for a download, if any
   ReplyHandler on_job_done_;
 };
 

@@ -1,4 +1,4 @@
-// The parts of a running node that backups use, and how the threads of backups wait for them.
+// The parts of a running node that backups use, and helpers with which backup threads wait for them.
 #pragma once
 
 #include <atomic>
@@ -32,10 +32,10 @@ struct BackupNode {
   persist::FileStore& store;
   DiskThread& store_thread;  // commits to the store
   const std::vector<std::unique_ptr<ShardThread>>& shards;
-  std::atomic<bool> is_cancelled = false;  // the node stops, so other threads may never answer
+  std::atomic<bool> is_cancelled = false;  // the node is stopping, so other threads may never answer
   std::atomic<bool> is_store_held = false;
 
-  // Returns nullopt at the deadline, and when the node stops.
+  // Waits for the future's value. Returns nullopt at the deadline, or when the node stops.
   template <class Value>
   std::optional<Value> await(std::future<Value> future, Clock::time_point deadline) const {
     constexpr std::chrono::milliseconds kCheckInterval{20};
@@ -59,7 +59,7 @@ struct CapturedDefinitions {
 // Blocks until the first shard has read them. Returns nullopt if it does not respond.
 std::optional<CapturedDefinitions> capture_definitions(const BackupNode& node);
 
-// Runs `work` on the thread of the context. It must own what it uses, because the caller may give up first.
+// Runs `work` on the context's thread. `work` must own what it uses, because the caller may stop waiting first.
 template <class Context, class Work>
 auto run_on(Context& context, Work work) {
   const auto promise = std::make_shared<std::promise<decltype(work())>>();
@@ -68,12 +68,12 @@ auto run_on(Context& context, Work work) {
   return future;
 }
 
-// Keeps the store of the node as it is. At first the store commits nothing, so no WAL segment is recycled either. After
-// resume() only the bodies that it had stay, until the destruction.
+// Freezes the node's store. At first the store commits nothing, so no WAL segment is recycled either. After resume(),
+// only the existing message bodies stay pinned, until this object is destroyed.
 class StoreHold {
  public:
-  // Returns when the running commit has ended, and the shards have its result ahead of all that is posted later. The
-  // error is a clause: another backup holds the store, or the commit takes too long.
+  // Returns once the running commit has ended and its result is queued to the shards ahead of anything posted later.
+  // The error is a clause that says that another backup holds the store, or that the commit takes too long.
   static Result<std::unique_ptr<StoreHold>, std::string> take(BackupNode& node);
   ~StoreHold();
 
@@ -83,7 +83,7 @@ class StoreHold {
   explicit StoreHold(BackupNode& node) : node_(node) {}
 
   BackupNode& node_;
-  std::optional<std::promise<void>> paused_{std::in_place};  // its destruction wakes the store's thread
+  std::optional<std::promise<void>> paused_{std::in_place};  // destroying this wakes the store's thread
 };
 
 }  // namespace warren::server

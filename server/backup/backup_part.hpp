@@ -1,4 +1,4 @@
-// The part of this node in one attempt to back up the cluster: the steps of shard/backup/messages.hpp.
+// This node's part in one attempt to back up the cluster: the steps of shard/backup/messages.hpp.
 #pragma once
 
 #include <chrono>
@@ -15,25 +15,25 @@
 
 namespace warren::server {
 
-// Its functions block. Its destruction lets the store continue and reuse space. Requires: the node outlives it.
+// All functions block. Destroying it lets the store commit and reuse space again. Requires: the node outlives it.
 class BackupPart {
  public:
   explicit BackupPart(BackupNode& node) : node_(node) {}
 
-  // A step that is out of order returns an error. Requires: not BackupStep::end.
+  // Runs one step. A step that is out of order returns an error. Requires: the step is not BackupStep::end.
   shard::BackupResponse run(const shard::BackupRequest& request);
-  // The time after a step at which the backup counts as abandoned. It is short while the store is paused.
+  // How long to wait for the next step before the backup counts as abandoned. Short while the store is paused.
   std::chrono::seconds patience() const;
 
  private:
-  // All shards, each at an instant of its own.
+  // The states of all shards, each captured at a different instant.
   struct ShardStates {
     shard::Survey survey;
     persist::FileEnds wal_files;
     std::vector<std::uint64_t> wal_ends;  // LSNs, by shard
   };
 
-  // The error is a clause.
+  // Collects the state of every shard. The error is a clause for the operator.
   Result<ShardStates, std::string> ask_shards() const;
   shard::BackupResponse mark();
   shard::BackupResponse cut(std::span<const shard::WantedQueue> wanted);
@@ -41,8 +41,8 @@ class BackupPart {
 
   BackupNode& node_;
   std::unique_ptr<StoreHold> hold_;
-  std::optional<ShardStates> at_mark_;        // until the cut
-  std::optional<shard::QueueExport> export_;  // from the cut on
+  std::optional<ShardStates> at_mark_;  // kept from the mark until the cut
+  std::optional<shard::QueueExport> export_;  // set from the cut onward
 };
 
 }  // namespace warren::server

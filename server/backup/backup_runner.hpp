@@ -29,11 +29,11 @@ class BackupRunner {
 
   // Calls `answer` once, on any thread. Only one backup runs at a time.
   void start(manage::WriteBackup request, std::function<void(manage::NodeReply)> answer);
-  // Backs the cluster up on the calling thread. Returns an error text; empty: the backup is complete.
+  // Backs up the cluster on the calling thread. Returns an error message, or an empty string on success.
   std::string back_up(const std::string& directory);
-  // False: the RPC is not about a backup.
+  // Returns false if the RPC is not about a backup.
   bool on_rpc(std::uint64_t rpc_id, const std::string& request) { return cluster_.on_rpc(rpc_id, request); }
-  // Lets running and later backups fail, and the store continue, so that the shards can stop.
+  // Fails running and later backups, and releases the store, so that the shards can stop.
   void stop();
 
  private:

@@ -1,7 +1,7 @@
-// Decides when the next scheduled backup is due, and which old ones may go (docs/guides/backups.md). No I/O.
+// Decides when the next scheduled backup is due, and which old ones may be deleted (docs/guides/backups.md). No I/O.
 //
-// The directory is the only state: each backup is named by its time and its cluster. So the schedule survives restarts,
-// and nodes that share a directory do not repeat each other's work.
+// The backup directory is the only state: each backup is named by its time and its cluster. So the schedule survives
+// restarts, and nodes that share a directory do not repeat each other's work.
 #pragma once
 
 #include <cstdint>
@@ -14,33 +14,34 @@
 
 namespace warren::server {
 
-// An entry of the directory.
+// An entry in the backup directory.
 struct FoundBackup {
   std::string name;
   bool is_complete = false;
 };
 
-// The time at which the scheduled backup of this name began; none: the name is not that of a scheduled backup.
+// Returns the start time encoded in a scheduled backup's name, or nullopt for any other name.
 std::optional<WallSeconds> time_in_name(const std::string& name);
 
 class BackupSchedule {
  public:
-  // `cluster`: its random number. `started_s`: of this process. Ignores names that it would not give itself.
+  // `cluster`: the cluster's random id. `started_s`: when this process started. Ignores entries that are not named like
+  // scheduled backups.
   BackupSchedule(const BackupSettings& settings, std::uint64_t cluster, WallSeconds started_s,
                  const std::vector<FoundBackup>& found);
 
-  // For example "20270131-235959_1a2b3c4d", in UTC. The names sort by time.
+  // Returns the name for a new backup, such as "20270131-235959_1a2b3c4d", in UTC. The names sort by time.
   std::string name_at(WallSeconds now_s) const;
 
-  // These three ignore the backups from a time when the clock was ahead.
+  // These three ignore backups that are dated in the future because the clock was ahead.
 
   // The time of the newest complete backup of this cluster.
   std::optional<WallSeconds> newest_s(WallSeconds now_s) const;
   WallSeconds due_s(WallSeconds now_s) const;
-  // The backups of this cluster beyond those to keep, and the remains of interrupted ones. Those of another cluster are
-  // never among them: this one may have been founded by mistake, with empty disks.
+  // Returns this cluster's backups beyond the number to keep, and the remains of interrupted ones. Never returns
+  // another cluster's backups, because this cluster may have been founded by mistake, with empty disks.
   std::vector<std::string> outdated(WallSeconds now_s) const;
-  // The newest complete backup of another cluster; empty: there is none.
+  // The name of the newest complete backup of another cluster; empty if there is none.
   const std::string& of_other_cluster() const { return of_other_cluster_; }
 
  private:
@@ -51,7 +52,7 @@ class BackupSchedule {
 
   std::int64_t interval_s_;
   std::size_t keep_;
-  std::string suffix_;  // of the names of this cluster
+  std::string suffix_;  // the suffix of this cluster's backup names
   WallSeconds started_s_;
   std::vector<Own> own_;  // the newest first
   std::string of_other_cluster_;

@@ -15,10 +15,10 @@ namespace warren::server {
 
 class BackupScheduler {
  public:
-  // Backs the cluster up into a new directory. Returns an error text; empty: the backup is complete.
+  // Backs up the cluster into a new directory. Returns an error message, or an empty string on success.
   using Write = std::function<std::string(const std::string& directory)>;
 
-  // `cluster`: its random number. Starts the thread. Requires: the settings have a directory.
+  // Starts the thread. `cluster`: the cluster's random id. Requires: backup.directory is set.
   BackupScheduler(BackupSettings settings, std::uint64_t cluster, Write write);
   // Waits for a backup in progress, which the caller should cancel first.
   ~BackupScheduler();
@@ -28,19 +28,19 @@ class BackupScheduler {
 
  private:
   void run();
-  // Reads the directory, and updates the status.
+  // Lists backup.directory, and updates the status.
   BackupSchedule read_schedule();
-  // Returns whether it has succeeded.
+  // Writes the backup with this name. Returns whether it succeeded.
   bool back_up(const std::string& name);
   void remove(const std::string& name) const;
-  // Returns false if the scheduler must end.
+  // Sleeps. Returns false if the scheduler has been stopped.
   bool pause_ms(std::int64_t time_ms);
 
   const BackupSettings settings_;
   const std::uint64_t cluster_;
   const Write write_;
   const WallSeconds started_s_;
-  mutable std::mutex mutex_;  // for the next two
+  mutable std::mutex mutex_;  // guards the next two members
   manage::BackupStatus status_;
   bool is_stopped_ = false;
   std::condition_variable stopped_;

@@ -24,10 +24,10 @@ struct BackupMembers {
   };
 
   std::map<NodeId, Member> members;
-  std::string why_outdated;  // a clause: other nodes may have newer definitions or messages; empty: they do not
+  std::string why_outdated;  // a clause that says why other nodes may have newer data; empty if they cannot
 };
 
-// Its functions block, and return nullopt if the first shard does not respond. Requires: the references outlive it.
+// All functions block, and return nullopt if the first shard does not respond. Requires: the references outlive it.
 class ClusterAccess {
  public:
   using Requests = std::map<NodeId, shard::BackupRequest>;
@@ -38,19 +38,18 @@ class ClusterAccess {
 
   std::optional<BackupMembers> members() const;
   std::optional<CapturedDefinitions> definitions() const { return capture_definitions(node_); }
-  // Returns whether this node has applied all that was committed before the call.
+  // Waits until this node has applied everything that was committed before the call. Returns whether it has.
   bool catch_up(std::chrono::seconds timeout) const;
-  // Sends the requests at once. Each gets a response, with an error if its node does not answer in time. Requires: the
-  // nodes are among the members.
+  // Sends the requests in parallel. Each gets a response, which is an error if its node does not answer in time.
+  // Requires: the nodes are among the members.
   Responses call(const BackupMembers& members, const Requests& requests, std::chrono::seconds timeout) const;
-  // Lets this node answer a request of another one. False: the RPC is not about a backup. Requires: on the thread of
-  // the first shard.
+  // Handles a backup request from another node. Returns false for other RPCs. Must run on the first shard's thread.
   bool on_rpc(std::uint64_t rpc_id, const std::string& request) const;
 
  private:
   struct Answer {
     bool has_arrived = false;
-    std::string bytes;  // or else the error
+    std::string bytes;  // the response, or the error message
   };
 
   std::future<Answer> send(const broker::NodeDefinition& to, std::string request, std::chrono::seconds timeout) const;

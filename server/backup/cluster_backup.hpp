@@ -1,7 +1,7 @@
-// Writes a backup of the cluster: a store with the definitions, the registry and one copy of each durable queue.
+// Writes a backup of the cluster: a store with the definitions, the registry and the messages of each durable queue.
 //
 // All nodes mark, then this node takes the definitions, and then the owners cut. So one instant lies between the mark
-// and the cut of every queue, and the backup has all that the cluster had at that instant (decision 49).
+// and the cut of every queue, and the backup contains everything that the cluster held at that instant (decision 49).
 #pragma once
 
 #include <cstdint>
@@ -13,13 +13,12 @@
 namespace warren::server {
 
 struct ClusterBackupSummary {
-  std::string totals;  // sentences, and the queues that are left out
+  std::string totals;  // summary sentences, including the queues that were left out
   std::string table;   // see shard::queue_table()
 };
 
-// Adds the store to the backup, and blocks meanwhile. It tries again for some seconds while queues move or elect. The
-// error names the queues that are missing, with the reasons. With `skips_unavailable`, it then continues without their
-// messages.
+// Adds the store to the backup; blocks until done. Retries for a few seconds while queues move or elect a leader. Fails
+// with the names of missing queues and the reasons, or with `skips_unavailable` continues without their messages.
 Result<ClusterBackupSummary, persist::IoError> write_cluster_backup(const BackupNode& node,
                                                                     const ClusterAccess& cluster,
                                                                     persist::BackupWriter& backup,

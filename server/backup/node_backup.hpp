@@ -12,7 +12,7 @@
 
 namespace warren::server {
 
-// Adds the files to the backup, and blocks meanwhile. Returns lines for the operator that name the queues it lacks.
+// Adds the files to the backup; blocks until done. Returns lines for the operator that name the queues it lacks.
 Result<std::string, persist::IoError> write_node_backup(BackupNode& node, persist::BackupWriter& backup);
 
 }  // namespace warren::server

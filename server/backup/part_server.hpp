@@ -16,7 +16,7 @@
 
 namespace warren::server {
 
-// It serves one backup at a time, and drops one that is abandoned. Requires: the node outlives it.
+// Serves one backup at a time, and drops a backup that is abandoned. Requires: the node outlives it.
 class PartServer {
  public:
   using Reply = std::function<void(std::string response)>;
@@ -26,8 +26,8 @@ class PartServer {
 
   // Whether an RPC is for this class.
   static bool accepts(std::string_view request);
-  // Both are encoded as shard::BackupMessage. `reply` is called on the server's thread, unless that stops first.
-  // Callable from any thread.
+  // Queues a request. Request and reply are encoded as shard::BackupMessage. `reply` is called on the server's thread,
+  // unless the server stops first. Callable from any thread.
   void post(std::string request, Reply reply);
   // Ends the backup and the thread. Requires: BackupNode::is_cancelled, or no step runs.
   void stop();

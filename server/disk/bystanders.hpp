@@ -8,12 +8,12 @@
 
 namespace warren::server {
 
-// A client that has just been answered will probably send its next request at once, as a worker acknowledges a
-// delivery. It is a *bystander* of an fsync that another client waits for. A zero SessionId stands for all clients of
-// other shards.
+// A client that has just been answered will probably send its next request at once, as when a worker acknowledges a
+// delivery. Such a client is a *bystander* of an fsync that another client waits for. A zero SessionId stands for all
+// clients of other shards.
 class Bystanders {
  public:
-  // For so long after its last answer, a client counts as active.
+  // How long a client counts as active after its last answer.
   static constexpr Instant kActive_ms = 2;
 
   // Call when input from a client was answered without the disk.
@@ -36,7 +36,8 @@ class Bystanders {
     Instant active_until_ms = 0;
   };
 
-  std::array<Answer, 2> answers_;  // of the last two clients, one of which is not the waiting one; the latest first
+  // The last two clients answered, latest first; at least one is not the waiting client.
+  std::array<Answer, 2> answers_;
   SessionId waiting_;
 };
 

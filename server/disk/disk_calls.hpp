@@ -1,4 +1,4 @@
-// The calls in which a shard's thread waits for the disk.
+// Tracks the calls in which a shard's thread blocks on the disk.
 #pragma once
 
 #include <chrono>
@@ -16,8 +16,8 @@ class DiskCalls {
     return call();
   }
 
-  // On another thread: if the shard's thread is in a call, runs work(how long it has lasted), and the call does not
-  // return before `work` is done. False: there is no call.
+  // Called from another thread. If the shard's thread is in a call, runs work(time in the call so far), and keeps the
+  // call from returning until `work` is done. Returns false if there is no call.
   template <class Work>
   bool run_meanwhile(Work&& work) {
     const std::unique_lock lock(mutex_, std::try_to_lock);
@@ -44,7 +44,7 @@ class DiskCalls {
 
   std::mutex mutex_;
   bool is_waiting_ = false;
-  std::chrono::steady_clock::time_point began_at_;  // of the last call
+  std::chrono::steady_clock::time_point began_at_;  // when the last call began
 };
 
 }  // namespace warren::server

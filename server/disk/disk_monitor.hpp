@@ -1,4 +1,4 @@
-// Times the syncs and commits of a node, on whichever thread they run.
+// Times a node's fsyncs and store commits, on whichever thread they run.
 #pragma once
 
 #include <chrono>
@@ -14,16 +14,16 @@ namespace warren::server {
 // Thread-safe. Each `call` returns a persist::IoResult.
 class DiskMonitor {
  public:
-  // One shard has one sync at a time.
+  // Runs and times a WAL fsync. Each shard runs at most one at a time.
   template <class Call>
   persist::IoResult sync(ShardIndex shard, std::uint64_t bytes, const Call& call) {
     return measure(kStoreWriter + 1 + shard, bytes, call);
   }
-  // A write of the shard's WAL has failed. Requires: no sync() of that shard is running.
+  // Records that a write to the shard's WAL has failed. Requires: no sync() of that shard is running.
   void on_write_failed(ShardIndex shard, const persist::IoError& error) {
     (void)sync(shard, 0, [&] { return persist::IoResult(error); });
   }
-  // The store has one commit at a time.
+  // Runs and times a store commit. At most one runs at a time.
   template <class Call>
   persist::IoResult commit(std::uint64_t bytes, const Call& call) {
     return measure(kStoreWriter, bytes, call);

@@ -12,7 +12,7 @@ namespace warren::server {
 class DiskThread {
  public:
   DiskThread();
-  // Finishes all work first.
+  // Finishes all posted work first.
   ~DiskThread();
   DiskThread(const DiskThread&) = delete;
   DiskThread& operator=(const DiskThread&) = delete;

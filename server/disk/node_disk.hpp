@@ -16,7 +16,7 @@
 
 namespace warren::server {
 
-// Each kind of disk work has its own thread, and so have the syncs of each shard, because none may wait for another.
+// Each kind of disk work, and each shard's fsyncs, get their own thread, so that none waits for another.
 class NodeDisk {
  public:
   // Throws std::runtime_error with a message for the operator if the directory cannot be used.
@@ -34,19 +34,20 @@ class NodeDisk {
 
   persist::Directory& wal_directory() { return *wal_directory_; }
   persist::FileStore& store() { return *store_; }
-  // Starts the thread at the first call. Requires: on the thread of that shard, after recover().
+  // Returns the shard's fsync thread, starting it on first use. Requires: called on that shard's thread, after
+  // recover().
   DiskThread& syncer(ShardIndex shard);
   DiskMonitor& monitor() { return monitor_; }
   StoreWriter& store_writer() { return *store_writer_; }
   DiskThread& writer() { return *writer_; }
   DiskThread& reader() { return *reader_; }
-  // Creates and removes the files of all WALs.
+  // The thread that creates and removes the files of all WALs.
   DiskThread& wal_file_thread() { return *wal_file_thread_; }
-  // Writes the identity file. Starts the thread at the first call. Requires: on the thread of the first shard.
+  // Returns the thread that writes the identity file, starting it on first use. Must run on the first shard's thread.
   DiskThread& identity_thread();
   // Whether the data directory was restored from a backup, and finish_restore() has not been called since.
   bool is_restored() const;
-  // The node has rejoined its cluster, so later starts may trust the Raft state of a restored directory.
+  // Records that the node has rejoined its cluster, so that later starts may trust a restored directory's Raft state.
   void finish_restore();
   // Messages about the opening of the store, for the log.
   const std::vector<std::string>& open_messages() const { return store_->messages(); }

@@ -1,4 +1,4 @@
-// Disk I/O of one shard: appends to its WAL, syncs it, and passes store jobs and chunk reads to the disk threads.
+// Disk I/O of one shard: appends to its WAL, fsyncs it, and passes store jobs and chunk reads to the disk threads.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -26,29 +26,28 @@ class ShardDisk {
   ShardDisk(NodeDisk& disk, ShardIndex shard, persist::WalWriter wal, boost::asio::io_context& context,
             DiskCalls& calls, std::function<void(shard::ShardInput)> on_input);
 
-  // Writes to the WAL, without a sync. A write that needs none is synced with a later one, or by another thread after
-  // 20 ms.
-  // `awaited_items`: see ShardEffects.
+  // Appends to the WAL without an fsync. Unless `needs_sync` is set, the write is fsynced with a later one, or by
+  // another thread after 20 ms. `awaited_items`: see ShardEffects.
   void append(SplicedBytes write, bool needs_sync, std::uint64_t awaited_items);
   // Applies the other effects that concern the disk. Requires: the WAL writes of the same step were appended.
   void apply_effects(shard::ShardEffects& effects);
   // Returns whether writes wait for sync_now().
   bool has_unsynced() const { return is_sync_due_ && !is_pausing_ && wal_.has_unsynced() && !wal_.sync_running(); }
-  // The next sync is expected to be short, so it is worth waiting for the writes of further clients.
+  // Whether the next fsync is expected to be short, so that it is worth waiting for more clients' writes.
   bool short_sync() const;
-  // A single node runs short syncs on this thread while it has no bystanders, which saves waking another one. In a
+  // A single node runs short fsyncs on this thread while it has no bystanders, which saves waking another one. In a
   // cluster this thread only writes, because peers and the clients of their queues must not wait for this disk
   // (decision 12).
   void set_clustered(bool on) {
     is_clustered_ = on;
     wal_.delegate_files(on);
   }
-  // Starts one sync of all earlier writes, unless one is running or persist::GroupCommit wants to wait for more. Later
+  // Starts one fsync of all earlier writes, unless one is running or persist::GroupCommit wants to wait for more. Later
   // writes wait for the next call.
   void sync_now();
   Bystanders& bystanders() { return bystanders_; }
   const persist::WalWriter& wal() const { return wal_; }
-  // All writes are durable, and no job or read is running.
+  // Whether all writes are durable, and no job or read is running.
   bool idle() const { return !wal_.has_unsynced() && !wal_.sync_running() && running_jobs_ == 0; }
 
  private:
@@ -58,10 +57,10 @@ class ShardDisk {
   };
 
   bool syncs_inline() const;
-  // Returns whether the due sync must wait for more writes. It then begins when they arrive, or when the pause ends.
+  // Returns whether the due fsync must wait for more writes. It then starts when they arrive or the pause ends.
   bool pause_for_group();
   persist::SyncTask begin_sync();
-  // On any thread.
+  // Runs the fsync. Callable from any thread.
   persist::IoResult run_sync(const persist::SyncTask& task, std::uint64_t bytes);
   void sync_on_thread();
   void sync_later();
@@ -88,19 +87,19 @@ class ShardDisk {
   Bystanders bystanders_;
   Ring<PendingWrite> pending_writes_;
   shard::WriteNumber last_write_ = 0;
-  std::uint64_t unsynced_bytes_ = 0;        // written since the last sync began
-  std::size_t unsynced_writes_ = 0;         // as above, number of writes
+  std::uint64_t unsynced_bytes_ = 0;  // bytes written since the last fsync began
+  std::size_t unsynced_writes_ = 0;  // writes since the last fsync began
   std::uint64_t bytes_per_sync_ = 0;        // a moving average
-  std::size_t single_write_syncs_ = 0;      // short syncs in a row, of one write each
+  std::size_t single_write_syncs_ = 0;  // consecutive short fsyncs that covered one write each
   std::size_t running_jobs_ = 0;            // running jobs and reads
-  std::chrono::microseconds sync_time_{0};  // of the last sync
+  std::chrono::microseconds sync_time_{0};  // the duration of the last fsync
   bool is_clustered_ = false;
   bool is_sync_due_ = false;
-  bool is_sync_awaited_ = false;   // as opposed to due only because writes are old or many
-  bool is_store_writing_ = false;  // messages of this shard, behind which even a sync of few bytes may wait
+  bool is_sync_awaited_ = false;  // somebody waits for the fsync; it is not due merely because writes are old or many
+  bool is_store_writing_ = false;  // the store is writing this shard's messages, which can delay even a small fsync
   bool is_sync_planned_ = false;   // sync_timer_ runs
-  bool is_pausing_ = false;        // pause_timer_ runs, and the due sync waits for it
-  bool failing_ = false;           // from an error until the next sync that succeeds
+  bool is_pausing_ = false;  // pause_timer_ runs, and the due fsync waits for it
+  bool failing_ = false;  // set by an error, and cleared by the next successful fsync
   bool is_retry_planned_ = false;  // retry_timer_ runs
 };
 

@@ -16,9 +16,9 @@ std::string file_error(const char* what, const std::string& path);
 Result<Done, std::string> replace_file(const std::string& path, const std::string& text);
 void sync_directory(const std::string& path);
 
-// Makes the definitions that a split brain has discarded durable, or logs why that failed.
+// Durably saves the definitions that a split brain has discarded, or logs why that failed.
 void save_discarded_definitions(const shard::SavedFile& file);
-// Logs each such file that is still in the directory, so that `doctor` reports it after a restart too.
+// Logs each file of discarded definitions that is still in the directory, so that `doctor` reports it after a restart.
 void report_discarded_definitions(const std::string& data_dir);
 
 }  // namespace warren::server

@@ -13,7 +13,7 @@
 
 namespace warren::server {
 
-// The store has one writer, and a commit takes up to three syncs. So the jobs that arrive during a commit share the
+// The store has one writer, and a commit takes up to three fsyncs. So the jobs that arrive during a commit share the
 // next one; otherwise more shards would make each of them slower.
 class StoreWriter {
  public:

@@ -14,8 +14,8 @@
 
 namespace warren::server {
 
-// Between its header and its body, a request passes the login and then the user's quota. So a client without a login
-// holds no memory, and the listener may close its connection at any time to accept another one.
+// A request is authenticated and charged to its user's quota before its body is read. An unauthenticated client
+// therefore holds no memory, and the listener may close its connection at any time to accept another one.
 //
 // Lives until its socket closes and no request is pending.
 class ApiHandler final : public HttpHandler {
@@ -29,8 +29,8 @@ class ApiHandler final : public HttpHandler {
   void start() { connection_.start(); }
   void close() { connection_.close(); }
   const std::string& client_address() const { return connection_.client_address(); }
-  // The time since which the connection has waited for its client, its login or its quota. The maximum while a request
-  // is in progress, so that the connection must not be closed for another one.
+  // Returns since when the connection has been waiting for its client, for authentication or for quota. Returns the
+  // maximum while a request is in progress, so that the connection is not evicted.
   TimePoint idle_since() const { return has_quota_ ? TimePoint::max() : connection_.waiting_since(); }
 
  private:
@@ -43,7 +43,7 @@ class ApiHandler final : public HttpHandler {
 
   const RequestHeader& request() const { return connection_.request(); }
   std::shared_ptr<ApiHandler> shared() { return std::static_pointer_cast<ApiHandler>(shared_from_this()); }
-  // Returns a callback for another thread. Its first call runs `method` on this connection's thread and gives up the
+  // Returns a callback for another thread. Its first call runs `method` on this connection's thread and releases the
   // reference, so that the connection is destroyed there.
   template <class Value>
   std::function<void(Value)> once(void (ApiHandler::*method)(Value));
@@ -52,8 +52,8 @@ class ApiHandler final : public HttpHandler {
   std::optional<manage::HttpResponse> check_header();
   // Logs the reason, and returns the refusal.
   manage::HttpResponse logged(manage::HttpResponse refusal, std::string_view reason);
-  // For a request outside the API. Sets `sign_on_` if it is a step of single sign-on, or returns the response to the
-  // return from the provider.
+  // Handles a request outside the API. Sets `sign_on_` for a single sign-on step, or returns the response for the
+  // redirect back from the provider.
   std::optional<manage::HttpResponse> check_sign_on(std::string_view target);
   // Responds to a request whose body is not wanted.
   void refuse(manage::HttpResponse response);
@@ -73,7 +73,7 @@ class ApiHandler final : public HttpHandler {
   void fail_request(const manage::AdminError& error);
   void respond(manage::HttpResponse response, TextReader rest = nullptr);
   void on_part(TextPart part);
-  // Compresses the next part of the response, if the client gets it that way.
+  // Compresses the next part of the response, if the response is compressed.
   std::string encode(std::string text, bool is_last);
 
   const std::shared_ptr<const HttpSite> site_;
@@ -82,17 +82,17 @@ class ApiHandler final : public HttpHandler {
   HttpCaller caller_;
   int requests_ = 0;
 
-  // The present request.
-  std::shared_ptr<manage::ApiRequest> call_;     // null: it has no route
-  std::optional<SignOnStep> sign_on_;            // instead of a route
-  std::shared_ptr<const bool> login_;            // set while the login is delayed or checked
-  HttpQuota::ClaimId claim_ = 0;                 // 0: none
+  // The current request.
+  std::shared_ptr<manage::ApiRequest> call_;  // null if the request has no route
+  std::optional<SignOnStep> sign_on_;  // set instead of `call_` for a single sign-on step
+  std::shared_ptr<const bool> login_;  // set while authentication is delayed or in progress
+  HttpQuota::ClaimId claim_ = 0;  // 0 if there is no claim
   bool has_quota_ = false;                       // the claim is granted
-  std::optional<manage::HttpResponse> refusal_;  // is sent when the body has been skipped
+  std::optional<manage::HttpResponse> refusal_;  // sent once the body has been skipped
 
-  // Its response.
-  std::string body_;  // if it is sent as a whole
-  TextReader rest_;   // if it is sent in parts
+  // The current response.
+  std::string body_;  // used if the response is sent whole
+  TextReader rest_;  // used if the response is streamed
   std::optional<GzipWriter> gzip_;
 };
 

@@ -9,12 +9,12 @@
 
 namespace warren::server {
 
-// Compresses one text, which may come in parts. Fast rather than small: the text exists to be read once.
+// Compresses one text, which may arrive in parts. Favors speed over size, since a response is read only once.
 class GzipWriter {
  public:
   GzipWriter();
 
-  // Appends what the parts so far amount to; that may be nothing until the last one.
+  // Compresses a part and appends the available output, which may be empty until the last part.
   void write(std::string_view part, bool is_last, std::string& out);
 
  private:

@@ -24,35 +24,35 @@ enum class HttpAuth : std::uint8_t {
   unknown,    // wrong name, password or token
   not_local,  // the user may log in only from this machine
   delayed,    // not checked after too many failed logins: try again after LoginThrottle::kDelay_ms
-  throttled,  // a delayed login has failed
+  throttled,  // authentication failed after a delay
   busy,       // not checked: too many requests wait for a backend
-  undecided,  // no backend has accepted the login, but one has failed
+  undecided,  // no backend accepted the credentials, and at least one backend failed
   refused,    // see ApiRequest::refusal
 };
 
 struct HttpLogin {
   HttpAuth result = HttpAuth::unknown;
-  access::PrincipalPtr user = {};  // null unless it is authenticated
+  access::PrincipalPtr user = {};  // null unless authentication succeeded
 };
 
 struct HttpOrigin {
   std::string address;
-  bool loopback = false;      // the address is one, and the header Host names this machine
-  bool is_forwarded = false;  // by a proxy
+  bool loopback = false;  // the address is a loopback address, and the Host header names this machine
+  bool is_forwarded = false;  // the request came through a proxy
 };
 
 struct HttpCaller {
   manage::BasicCredentials credentials;  // a Bearer token is a password without a name
   HttpOrigin origin;
-  bool was_delayed = false;                // has waited after HttpAuth::delayed
-  std::weak_ptr<const bool> waiting = {};  // expires when the client no longer waits for the result of its login
-  Secret cookie = {};                      // in place of the credentials
+  bool was_delayed = false;  // the client has already waited after HttpAuth::delayed
+  std::weak_ptr<const bool> waiting = {};  // expires when the client stops waiting for the result
+  Secret cookie = {};  // a login cookie, used instead of the credentials
 };
 
 // Issues and reads the login cookies of the management UI. No node stores them.
 //
-// That of a local user is signed with the user's password hash. An external user has no such hash, so its cookie has
-// the sealed credentials, and the backends check them with each request.
+// A local user's cookie is signed with the user's password hash. An external user has no such hash, so its cookie
+// contains the sealed credentials, and the backends check them with each request.
 struct LoginCookies {
   // Browsers drop a cookie that has more than 4,096 bytes with its name and attributes (RFC 6265, 6.1).
   static constexpr std::size_t kCookieBytesMax = 4000;
@@ -60,27 +60,27 @@ struct LoginCookies {
   struct Content {
     WallSeconds end_s = 0;
     std::string user;
-    std::optional<Secret> password;  // none: the signature has proven the local user
+    std::optional<Secret> password;  // nullopt for a local user, whom the signature authenticates
   };
 
   manage::CurrentSecrets keys;  // the first one signs and seals, and all are accepted
   WallSeconds lifetime_s = 0;
 
-  // Empty: there is no such user.
+  // Returns a signed cookie for a local user, or an empty string if there is no such user.
   std::string sign(const std::string& user, const broker::Catalog& catalog, WallSeconds now_s) const;
   std::string seal(const manage::BasicCredentials& credentials, const broker::Catalog& catalog,
                    WallSeconds now_s) const;
-  // None: the cookie is forged, or its login has ended.
+  // Returns nullopt if the cookie is forged or its login has ended.
   std::optional<Content> read(std::string_view cookie, const broker::Catalog& catalog, WallSeconds now_s) const;
 };
 
-// Runs logins through the chain of backends, and counts failed ones. Lives on the context's thread. Requires: the
+// Authenticates clients through the chain of backends, and counts failures. Runs on the context's thread. Requires: the
 // constructor's references outlive it, and it outlives the context's loop.
 class HttpLogins {
  public:
   enum class Scope : std::uint8_t {
     chain,
-    cached_chain,  // for a cookie, with which a page asks every few seconds
+    cached_chain,  // for cookies, since the management UI sends one every few seconds
   };
   using LoginHandler = std::function<void(HttpLogin)>;
 
@@ -88,17 +88,18 @@ class HttpLogins {
              boost::asio::io_context& context)
       : rules_(rules), catalog_(catalog), backends_(backends), context_(context) {}
 
-  // Calls `done` at most once: at once, or on the context's thread. It may not be called if the client has left.
+  // Authenticates the caller. Calls `done` at most once, immediately or later on the context's thread. The call may be
+  // omitted if the client has left.
   void check(const HttpCaller& caller, Scope scope, Instant now, LoginHandler done);
-  // For a user whom a signed cookie has proven.
+  // Admits a user whom a signed cookie has authenticated.
   HttpLogin admit_local_user(const std::string& user, const HttpOrigin& origin) const;
-  // Logins with a wrong name or password, or of a blocked user. Callable from any thread.
+  // The number of attempts with a wrong name or password, or by a blocked user. Callable from any thread.
   std::uint64_t failures() const { return failures_; }
 
  private:
   struct Running;
 
-  // Sends the requests, or concludes the login.
+  // Sends the backend requests, or completes the authentication if there are none.
   void advance(const std::shared_ptr<Running>& running, std::vector<access::BackendRequest> requests);
   HttpLogin conclude(const Running& running);
 

@@ -37,34 +37,34 @@ struct HttpLimits {
   std::uint64_t body_bytes = 0;
   // Whether the memory for the declared length of a body is taken at once. Otherwise it grows as the bytes arrive.
   bool reserves_body = false;
-  std::chrono::milliseconds header_timeout{};    // from the previous response to the end of the next header
-  std::chrono::milliseconds transfer_timeout{};  // for a body to arrive, and for the client to take one write
+  std::chrono::milliseconds header_timeout{};  // from the previous response to the end of the next header
+  std::chrono::milliseconds transfer_timeout{};  // for a body to arrive, and for the client to read one write
 };
 
 // Why a request cannot be read.
 enum class HttpFailure : std::uint8_t { malformed, header_too_long, body_too_long, body_too_slow };
 
-// Answers the requests of one connection for a site. It has its HttpConnection as a member, and must be owned by a
+// Answers the requests of one connection for a site. It contains its HttpConnection as a member, and must be owned by a
 // shared_ptr: pending reads, writes and waits keep it alive. All calls come on the thread of the connection.
 class HttpHandler : public std::enable_shared_from_this<HttpHandler> {
  public:
   virtual ~HttpHandler() = default;
 
-  // The header of a request is complete, and the end of its body is not ambiguous.
+  // Called when a request's header is complete and the length of its body is unambiguous.
   virtual void on_header() = 0;
-  // This many bytes of the body are in memory now. The handler may respond instead of waiting for the rest.
+  // Called with the number of body bytes now in memory. The handler may respond instead of waiting for the rest.
   virtual void on_body_growth(std::size_t /*bytes*/) {}
   virtual void on_body(std::string body) = 0;
-  // `reason` is a text for the client. The connection closes after the response.
+  // Called if a request cannot be read. `reason` is a message for the client. The connection closes after the response.
   virtual void on_failure(HttpFailure failure, std::string_view reason) = 0;
-  // The client has taken a part of a response that is not the last one, and send_part() may be called.
+  // Called when a non-final part of a response has been written, so that send_part() may be called.
   virtual void on_part_sent() {}
   virtual void on_response_sent() = 0;
   // Called once, within HttpConnection::close(). No other call follows.
   virtual void on_closed() = 0;
 };
 
-// Not thread-safe. Only close() closes the connection within the call; afterwards all actions do nothing.
+// Not thread-safe. Only close() closes the connection synchronously; afterwards all actions do nothing.
 class HttpConnection {
  public:
   using TimePoint = std::chrono::steady_clock::time_point;
@@ -78,7 +78,7 @@ class HttpConnection {
   void close();
   bool is_closed() const { return phase_ == Phase::closed; }
   boost::asio::any_io_executor executor() { return stream_.get_executor(); }
-  // Empty if the client had left before the connection was made.
+  // Empty if the client had already disconnected when this object was created.
   const std::string& client_address() const { return client_address_; }
   bool is_client_on_loopback() const { return is_client_on_loopback_; }
 
@@ -90,11 +90,11 @@ class HttpConnection {
     guard_exceptions(work, [this](std::string_view description) { close_after_exception(description); });
   }
 
-  // ---- the present request ----
+  // ---- the current request ----
 
-  // Incomplete after a failure of the header.
+  // The request's header. Incomplete if reading it failed.
   const RequestHeader& request() const { return parser_->get(); }
-  // The declared length of a body that has not been read; the limit if it has no length; 0 if there is none.
+  // Returns the declared length of the unread body, the limit if no length is declared, or 0 if there is no body.
   std::uint64_t expected_body_bytes() const;
   // Sends "100 Continue" if the client waits for it, and reads the body. Without a body, on_body() is called at once.
   // Requires: expected_body_bytes() is within the limit.
@@ -116,13 +116,13 @@ class HttpConnection {
 
   // ---- time ----
   //
-  // The handler may use the timer while it is its turn. A wait ends the previous one, and so does each action above.
+  // The handler may use the timer during its turn. A new wait cancels the previous one, as does each action above.
 
   void wait(std::chrono::milliseconds time, std::function<void()> on_timeout);
   // Like wait(), but closes the connection if the client leaves meanwhile.
   void wait_while_connected(std::chrono::milliseconds time, std::function<void()> on_timeout);
   void stop_waiting();
-  // The start of the present wait, for the client or by wait(). The maximum while the node works for the client.
+  // When the current wait, for the client or in wait(), began. The maximum while the node is working on a request.
   TimePoint waiting_since() const { return waiting_since_; }
 
  private:
@@ -138,8 +138,8 @@ class HttpConnection {
   };
 
   enum class Phase : std::uint8_t {
-    reading,   // a header or a body
-    handling,  // it is the turn of the handler
+    reading,  // reading a header or a body
+    handling,  // it is the handler's turn
     writing,
     closed,
   };
@@ -187,7 +187,7 @@ class HttpConnection {
 
   TimePoint waiting_since_ = TimePoint::max();
   std::uint64_t wait_number_ = 0;  // changes when a wait ends, because a timer that has expired cannot be cancelled
-  bool watches_client_ = false;    // the present wait ends if the client leaves
+  bool watches_client_ = false;  // the current wait ends if the client leaves
   bool has_socket_watch_ = false;  // may be left over from an earlier wait, because it cannot be cancelled alone
 };
 

@@ -15,19 +15,18 @@ namespace warren::server {
 using RequestHeader = boost::beast::http::request_header<>;
 using ResponseHeader = boost::beast::http::response<boost::beast::http::empty_body>;
 
-// Whether the client wants a response of this type, or compressed. Without such a header it accepts every type, but no
-// compression.
+// Whether the client accepts this content type, or gzip. Without the header, it accepts every type but no compression.
 bool accepts_type(const RequestHeader& request, std::string_view type);
 bool accepts_gzip(const RequestHeader& request);
 
-// Returns the token in the login cookie. Empty: there is none, the request has a password, or it does not come from the
-// management UI.
+// Returns the token in the login cookie. Returns an empty string if there is none, if the request carries a password,
+// or if it does not come from the management UI.
 std::string_view login_cookie(const RequestHeader& request);
 
-// The header of the response, without the length of its body.
+// Builds the response header, without the body's length.
 ResponseHeader response_header(const manage::HttpResponse& response, const RequestHeader& request,
                                const HttpListenerSettings& settings);
-// With the empty line that ends it.
+// Serializes a header, including the empty line that ends it.
 std::string header_text(const ResponseHeader& header);
 
 }  // namespace warren::server

@@ -18,16 +18,17 @@ namespace warren::server {
 
 class ApiHandler;
 
-// Runs on the context's thread. Requests of one connection run one after another. The number of connections is bounded:
-// a new one replaces the longest idle one of the client address that has the most.
+// Runs on the context's thread. Requests of one connection run one after another. The number of connections is limited;
+// at the limit, a new one evicts the longest-idle connection from the busiest client address.
 class HttpListener {
  public:
-  // `quota`: shared by the listeners of a site; null: this one has its own. `tls`: null: in plain text.
+  // `quota`: shared by the listeners of a site; if null, the listener creates its own. `tls`: null for plain text.
   HttpListener(boost::asio::io_context& context, std::shared_ptr<const HttpSite> site,
                std::shared_ptr<HttpQuota> quota = nullptr, std::shared_ptr<const TlsServer> tls = nullptr);
   ~HttpListener() { close(); }
 
-  // Returns an error text; empty: it is open. Port 0 chooses a free one. `is_shared`: see ListenAddress.
+  // Returns an error message, or an empty string on success. Port 0 chooses a free port. `is_shared`: see
+  // ListenAddress.
   std::string open(const std::string& address, std::uint16_t port, bool is_shared = false);
   // Lets a listener with `is_shared` open the same port. Requires: this one is open.
   void share_port();
@@ -38,7 +39,7 @@ class HttpListener {
  private:
   void accept();
   void add_connection(boost::asio::ip::tcp::socket socket);
-  // Closes the longest idle connection if the limit is reached. False: all connections wait for responses.
+  // Closes the longest-idle connection if the limit is reached. Returns false if all connections await responses.
   bool close_longest_idle();
 
   boost::asio::io_context& context_;

@@ -10,13 +10,13 @@
 
 namespace warren::server {
 
-// Administrators and other users have a pool each, and one user gets only a part of its pool. So no user can shut out
-// another one, and no number of tenants an administrator. A request beyond the limits waits. Not thread-safe.
+// Administrators and other users have separate pools, and one user gets only part of a pool. So no user can starve
+// another, and tenants cannot starve an administrator. A request beyond the limits waits. Not thread-safe.
 class HttpQuota {
  public:
   struct Limits {
     std::size_t requests;
-    std::uint64_t long_bodies;  // bytes, in bodies of the greatest length
+    std::uint64_t long_bodies;  // the byte limit, as a multiple of the maximum body size
   };
   static constexpr Limits kOfTenant{8, 1};
   static constexpr Limits kOfAllTenants{40, 3};
@@ -24,7 +24,7 @@ class HttpQuota {
   static constexpr Limits kOfAllAdministrators{24, 3};
   // Limits the granted and the waiting claims of one user.
   static constexpr std::size_t kClaimsMax = 64;
-  // Shorter bodies are bounded by the number of requests.
+  // Bodies up to this size are limited only by the number of requests.
   static constexpr std::uint64_t kShortBodyBytes = 64 << 10;
 
   using ClaimId = std::uint64_t;
@@ -32,7 +32,7 @@ class HttpQuota {
     std::string user;
     bool is_administrator = false;
     std::uint64_t body_bytes = 0;
-    std::function<void()> on_granted = nullptr;  // must not call this object; null: it was called
+    std::function<void()> on_granted = nullptr;  // must not call this object; reset to null once it has been called
   };
 
   struct Counts {
@@ -40,12 +40,12 @@ class HttpQuota {
     std::uint64_t rejected = 0;  // claims that were not added, or were removed while they waited
   };
 
-  // `body_bytes_max`: no claim is greater.
+  // `body_bytes_max`: the largest body that a claim may ask for.
   explicit HttpQuota(std::uint64_t body_bytes_max) : body_bytes_max_(body_bytes_max) {}
 
-  // Grants the claim at once, or when others have ended. Returns 0 if the user has too many.
+  // Adds a claim, which is granted at once or when others have ended. Returns 0 if the user has too many claims.
   ClaimId add(Claim claim);
-  // The body has turned out to be shorter than claimed. Both ignore unknown ids.
+  // Reduces a claim whose body turned out shorter. Like the next function, ignores unknown ids.
   void shrink(ClaimId id, std::uint64_t body_bytes);
   void remove(ClaimId id);
   // Callable from any thread.
@@ -59,7 +59,7 @@ class HttpQuota {
   const std::uint64_t body_bytes_max_;
   ClaimId last_id_ = 0;
   std::map<ClaimId, Claim> claims_;         // in the order of their arrival
-  std::atomic<std::uint64_t> waiting_ = 0;  // the claims with on_granted
+  std::atomic<std::uint64_t> waiting_ = 0;  // the number of claims that are not granted yet
   std::atomic<std::uint64_t> rejected_ = 0;
 };
 

@@ -22,8 +22,8 @@ class HttpServer {
   // Connections whose responses have not been sent are closed.
   ~HttpServer();
 
-  // Listens at the addresses in the site's settings. Returns an error text for each that cannot be used. `section`: the
-  // common part of the names of its TLS settings: "management.ssl". Requires: not started yet.
+  // Listens at the addresses in the site's settings. Returns an error message for each that cannot be used. `section`:
+  // the prefix of its TLS settings, such as "management.ssl". Requires: not started yet.
   std::vector<std::string> add(HttpSite site, const std::string& section);
   void start();
 
@@ -32,7 +32,7 @@ class HttpServer {
   void close();
   // Reads the certificates again, for new connections.
   void reload_certificates();
-  // The certificates of the listener on this port; null: it does not use TLS.
+  // Returns the TLS server of the listener on this port, or null if it does not use TLS.
   const TlsServer* tls_at(std::uint16_t port) const;
   // Lets sites with `starts_on_loopback` listen at their configured addresses too. Their first listeners stay open,
   // because closing one would reset the clients that are connecting. Then calls `done`, on the server's thread.
@@ -45,15 +45,15 @@ class HttpServer {
  private:
   struct SiteListener {
     ListenerSettings where;
-    std::shared_ptr<TlsServer> tls;          // null: in plain text
+    std::shared_ptr<TlsServer> tls;  // null for plain text
     std::unique_ptr<HttpListener> listener;  // at the configured address
     std::vector<std::unique_ptr<HttpListener>> on_loopback;
     std::string section = {};
-    std::string open_address = {};  // the widest one; empty: all are closed. Guarded by `mutex_`
+    std::string open_address = {};  // the widest address that is open, or empty if none is; guarded by `mutex_`
     bool is_deferred = false;       // leave_loopback() opens `listener`
   };
 
-  // Returns an error text; empty: the listener is open.
+  // Returns an error message, or an empty string on success.
   std::string open(const std::shared_ptr<const HttpSite>& site, const std::shared_ptr<HttpQuota>& quota,
                    const ListenerSettings& where, const std::string& section);
 

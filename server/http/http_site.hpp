@@ -1,4 +1,5 @@
-// Describes the HTTP API or the metrics to ApiHandler: routes, settings, and where logins and responses come from.
+// Describes the HTTP API or the metrics endpoint to ApiHandler: its routes, settings, and callbacks for authentication
+// and requests.
 #pragma once
 
 #include <cstddef>
@@ -21,29 +22,29 @@ struct TextPart {
   bool is_broken = false;  // the rest cannot be produced: the response must not look complete
 };
 using TextPartHandler = std::function<void(TextPart)>;
-// Produces the next part when it is called, and passes it on once, from any thread. Callable from any thread, but not
-// before the previous part has come. A reader that is no longer called frees its text.
+// Each call produces the next part and passes it to the handler once, on any thread. Callable from any thread, but not
+// before the previous part has arrived. An abandoned reader frees its text.
 using TextReader = std::function<void(TextPartHandler)>;
 
 struct HttpResult {
   HttpAuth login = HttpAuth::authenticated;
   manage::AdminResult result = JsonValue();  // used only if the client is authenticated
-  TextReader rest = nullptr;                 // follows the text in `result`; null: nothing
+  TextReader rest = nullptr;  // if set, produces the text that follows `result`
   std::vector<std::string> unanswered = {};  // nodes whose rows are missing from the result
 };
 // Callable from any thread. Only the first call has an effect.
 using HttpResultHandler = std::function<void(HttpResult)>;
 using HttpRequestHandler = std::function<void(HttpCaller, std::shared_ptr<manage::ApiRequest>, HttpResultHandler)>;
 
-// The steps of single sign-on, below the path /sign-on. They need no login.
+// The steps of single sign-on, below the path /sign-on. They need no authentication.
 enum class SignOnStep : std::uint8_t {
-  describe,  // which kinds of login the page offers
-  start,     // where the browser goes
+  describe,  // says which kinds of login the page offers
+  start,  // says where to redirect the browser
   token,     // redeems a code or a refresh token
 };
 struct SignOnRequest {
   SignOnStep step;
-  std::string address;  // of the client
+  std::string address;  // the client's address
   Secret body = {};     // JSON
 };
 // Callable from any thread.
@@ -52,15 +53,16 @@ using SignOnHandler = std::function<void(manage::HttpResponse)>;
 struct HttpSite {
   // Gets a request with its body, after `on_login` has accepted its header.
   HttpRequestHandler on_request;
-  // Checks the login and the user's tags before the body is read, and sets ApiRequest::user and ApiRequest::caller.
-  // Only HttpResult::login counts. Null: requests need no login.
+  // Authenticates the client and checks the user's tags before the body is read. Sets ApiRequest::user and
+  // ApiRequest::caller. Only HttpResult::login is used. If null, requests need no authentication.
   HttpRequestHandler on_login = nullptr;
   std::function<void(SignOnRequest, SignOnHandler)> on_sign_on = nullptr;  // null: the site has no management UI
   std::span<const manage::Route> routes = manage::routes();
   HttpListenerSettings settings = {};
-  std::string node_host = {};                     // the host in the name of this node
-  std::string_view accepts = "application/json";  // clients that refuse this type get status 406; empty: not checked
-  bool starts_on_loopback = false;                // until HttpServer::leave_loopback()
+  std::string node_host = {};  // the host part of this node's name
+  // Clients that do not accept this type get status 406; not checked if empty.
+  std::string_view accepts = "application/json";
+  bool starts_on_loopback = false;  // listens only on loopback until HttpServer::leave_loopback()
   std::string rabbitmqadmin = {};                 // the content of settings.rabbitmqadmin_file
 };
 

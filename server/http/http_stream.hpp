@@ -27,8 +27,7 @@ class HttpStream {
   executor_type get_executor() { return bytes_.get_executor(); }
   ByteStream& bytes() { return bytes_; }
 
-  // Beast parses the input inside the completion of a read, where it may throw. From now on `guard` runs these
-  // completions.
+  // Sets a guard that runs all later read completions, because Beast parses input inside them and may throw.
   void guard_reads(std::function<void(const std::function<void()>&)> guard) { read_guard_ = std::move(guard); }
 
   // Until end_header(), reads return at most this many bytes in all, and then fail with http::error::header_limit. The
@@ -79,8 +78,9 @@ class HttpStream {
   }
 
   ByteStream bytes_;
-  std::function<void(const std::function<void()>&)> read_guard_;         // null: exceptions reach the event loop
-  std::size_t allowed_bytes_ = std::numeric_limits<std::size_t>::max();  // that further reads may return
+  std::function<void(const std::function<void()>&)> read_guard_;  // if null, exceptions reach the event loop
+  // The bytes that further reads may still return.
+  std::size_t allowed_bytes_ = std::numeric_limits<std::size_t>::max();
 };
 
 }  // namespace warren::server

@@ -8,18 +8,19 @@
 
 namespace warren::server {
 
-// Returns why a proxy and this server might disagree about the request's end or its host; none: they cannot.
+// Returns why a proxy and this server might disagree about the request's end or its host, or nullopt if they cannot.
 std::optional<std::string_view> find_ambiguity(const RequestHeader& request);
 
-// Whether the header Host has a name that a stranger cannot point at this machine (DNS rebinding): an IP address, a
-// name without a dot or below "localhost", `node_host`, or one of the allowed hosts. Also if there is no such header.
+// Guards against DNS rebinding. Returns true if the Host header is absent, or is a name that an attacker cannot point
+// at this machine: an IP address, a name without a dot or below "localhost", `node_host`, or one of the allowed hosts.
 bool names_own_host(const RequestHeader& request, const HttpListenerSettings& settings, std::string_view node_host);
 
 // Whether the request has a header that proxies add. Its client may then be anywhere, whatever the socket's address.
 bool is_forwarded(const RequestHeader& request);
 
-// Whether the request may change something, and a browser sends it for a page of another origin that the settings do
-// not allow. A browser adds its stored login to the forms of any page, so the allowed origin "*" does not cover those.
+// Guards against cross-site request forgery. Returns whether the request may change something and comes from a page
+// whose origin the settings do not allow. A browser adds its stored credentials to forms from any page, so the allowed
+// origin "*" does not cover forms.
 bool is_forged_by_other_site(const RequestHeader& request, const HttpListenerSettings& settings);
 
 }  // namespace warren::server

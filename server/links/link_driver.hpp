@@ -23,15 +23,15 @@ class LinkDriver final : private LinkSocket::Owner {
              std::uint64_t max_message_size, shovel::TlsOptions tls_defaults);
   ~LinkDriver();
 
-  // Must follow each step of the shard.
+  // Must be called after each step of the shard.
   void on_shard_stepped(bool has_serving_changed);
-  // For `problems`, and the kinds from `shovels` on.
+  // Answers queries of the kind `problems`, and of the kinds from `shovels` on.
   void run(manage::ShardQuery query, std::function<void(manage::Rows)> done);
-  // Requires: the samples last until `done` is called.
+  // Adds the links' metrics. Requires: `samples` stays valid until `done` is called.
   void sample(manage::MetricSamples& samples, std::function<void()> done);
 
  private:
-  // Visits all links in steps, once the supervisor has completed that pass.
+  // Visits all links in steps, once the supervisor has completed planning pass number `pass`.
   void visit(std::uint64_t pass, shovel::LinkKey cursor, shovel::Supervisor::Visitor visitor,
              std::function<void()> done);
   void tick();
@@ -53,9 +53,9 @@ class LinkDriver final : private LinkSocket::Owner {
   const shovel::TlsOptions tls_defaults_;
   shovel::Supervisor supervisor_;
   std::unordered_map<shovel::SocketId, std::shared_ptr<LinkSocket>> sockets_;
-  // Only the sockets that were allowed. Others are about to report that they have failed.
+  // Contains only the sockets that were admitted. Any others are about to report their failure.
   std::unordered_map<shovel::SocketId, std::string> vhost_by_socket_;
-  std::map<std::string, std::size_t> sockets_by_vhost_;  // counts those; no entry is zero
+  std::map<std::string, std::size_t> sockets_by_vhost_;  // counts the admitted sockets; no entry is zero
   boost::asio::steady_timer timer_;
   Instant wakeup_at_ms_ = kNever;
 };

@@ -17,7 +17,7 @@ class ShardThread;
 // Never blocks: names are resolved, and certificates are read, on other threads.
 class LinkSocket : public std::enable_shared_from_this<LinkSocket> {
  public:
-  // Is not called from within a function of the socket, nor after close().
+  // Receives the socket's events. Never called from within a LinkSocket function, or after close().
   class Owner {
    public:
     virtual void on_bytes(shovel::SocketId socket, std::string_view bytes) = 0;
@@ -31,7 +31,7 @@ class LinkSocket : public std::enable_shared_from_this<LinkSocket> {
   LinkSocket(boost::asio::io_context& context, shovel::SocketId id, Owner& owner)
       : id_(id), owner_(&owner), socket_(context) {}
 
-  // `vhost`: of the link.
+  // `vhost`: the vhost of the link.
   void connect(shovel::Uri uri, std::string vhost);
   void connect(ShardThread& thread, broker::session::ClientAddress client);
   // See shovel::Write.
@@ -51,15 +51,15 @@ class LinkSocket : public std::enable_shared_from_this<LinkSocket> {
   void fail(ByteStream::Error error);
 
   const shovel::SocketId id_;
-  Owner* owner_;  // null: it is closed
+  Owner* owner_;  // null once the socket is closed
   shovel::Uri uri_;
   std::string vhost_;
   std::shared_ptr<const TlsContext> tls_;
   std::shared_ptr<Lookup> lookup_;
-  boost::asio::ip::tcp::socket socket_;  // until it is connected
+  boost::asio::ip::tcp::socket socket_;  // used only until the connection is established
   std::optional<ByteStream> stream_;
   ByteBuffer output_;
-  std::size_t sent_bytes_ = 0;  // of the output
+  std::size_t sent_bytes_ = 0;  // the bytes of the output sent so far
   bool is_reading_ = true;
   bool waits_for_input_ = false;
 };

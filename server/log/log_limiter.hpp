@@ -12,14 +12,14 @@
 
 namespace warren::server {
 
-// Each category may write many lines at once, and then a steady rate. Counts the lines that are left out. Requires:
+// A rate limiter per category: it allows a burst of lines, and then a steady rate. Counts the dropped lines. Requires:
 // `now` never decreases.
 class LogLimiter {
  public:
   static constexpr std::int64_t kLinesAtOnce = 5000;
   static constexpr std::int64_t kLinesPerSecond = 200;
 
-  // Whether a line may be written now. Otherwise it counts as left out.
+  // Whether a line may be written now. If not, it is counted as dropped.
   bool admits(LogCategory category, Instant now) {
     constexpr std::int64_t kCost_ms = 1000 / kLinesPerSecond;
     Instant& full_at = full_at_ms_[static_cast<std::size_t>(category)];
@@ -33,7 +33,7 @@ class LogLimiter {
 
   void leave_out(LogCategory category) { ++left_out_[static_cast<std::size_t>(category)]; }
 
-  // Returns the number of lines left out since the last call.
+  // Returns the number of lines dropped since the last call.
   std::uint64_t take_left_out(LogCategory category) {
     return std::exchange(left_out_[static_cast<std::size_t>(category)], 0);
   }

@@ -14,7 +14,7 @@ namespace warren::server {
 // Whether the descriptor leads to journald. `stream`: the value of JOURNAL_STREAM, "DEVICE:INODE", or
 // null. A process also inherits that variable when its output is redirected.
 bool is_journal_stream(int descriptor, const char* stream);
-// "<4>" for a warning: journald removes it from the beginning of a line, and stores it as the line's priority.
+// Returns a prefix such as "<4>" for a warning, which journald strips from a line and stores as its priority.
 std::string_view journal_priority(LogLevel level);
 // The prefix of a line on standard error: its priority if journald reads that, otherwise empty.
 std::string_view console_prefix(LogLevel level);
@@ -25,7 +25,7 @@ class LogConsole {
  public:
   explicit LogConsole(int descriptor) : descriptor_(descriptor) {}
 
-  // Returns false if the line is lost. Waits for the reader for a second at most, and then no longer until it reads.
+  // Returns false if the line is lost. Waits at most a second for a blocked reader, and then not again until it reads.
   bool write(std::string_view line);
 
  private:
@@ -52,7 +52,7 @@ class LogFile {
  private:
   bool open();
   void close();
-  // Another program has moved or deleted the file.
+  // Whether another program has moved or deleted the file.
   bool was_replaced() const;
   void rotate();
 

@@ -26,9 +26,9 @@ namespace warren::server {
 // number is logged.
 class LogWriter {
  public:
-  // `node`: its name, for lines in JSON.
+  // `node`: the node's name, for JSON lines.
   LogWriter(const LogSettings& settings, std::string node);
-  // Writes what is left.
+  // Writes the remaining lines.
   ~LogWriter();
   LogWriter(const LogWriter&) = delete;
   LogWriter& operator=(const LogWriter&) = delete;
@@ -39,11 +39,11 @@ class LogWriter {
   void flush();
   // Replaces the settings, and opens the file again. Callable from any thread.
   void configure(const LogSettings& settings);
-  // Includes lines that the settings or limits have left out. Callable from any thread.
+  // Returns the logged problems for doctor, including lines that were filtered or dropped. Callable from any thread.
   std::vector<manage::LoggedProblem> problems();
-  // The last lines of the console, while there was no file. Callable from any thread.
+  // Returns the last console lines, which are kept while there is no log file. Callable from any thread.
   RecentLog recent();
-  // The last ones. Requires: configure() does not run.
+  // The current settings. Requires: configure() is not running.
   const LogSettings& settings() const { return settings_; }
 
  private:
@@ -58,7 +58,7 @@ class LogWriter {
     LogConsole console;
     std::string for_console;  // whole lines that wait for one write
     std::optional<LogFile> file;
-    bool file_failed = false;  // and that was logged
+    bool file_failed = false;  // a write to the file has failed, and the failure was logged
   };
 
   void run();
@@ -71,11 +71,11 @@ class LogWriter {
 
   const std::string node_;
   LogSettings settings_;
-  std::array<std::atomic<LogLevel>, kLogCategories> levels_;  // least level of each category
-  std::mutex mutex_;                                          // for the members down to is_stopping_
+  std::array<std::atomic<LogLevel>, kLogCategories> levels_;  // the minimum level of each category
+  std::mutex mutex_;  // guards the members down to is_stopping_
   std::condition_variable changed_;
   std::vector<TimedLine> lines_;
-  std::size_t bytes_ = 0;  // of lines_
+  std::size_t bytes_ = 0;  // the total size of lines_
   LogLimiter limiter_;
   LogHistory history_;
   RecentLog recent_;

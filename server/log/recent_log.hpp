@@ -13,19 +13,19 @@ struct RecentLog {
   static constexpr std::size_t kBytesMax = 64 << 10;
 
   std::string text;         // whole lines; at most kBytesMax
-  std::uint64_t begin = 0;  // the number of bytes that were removed from its front
+  std::uint64_t begin = 0;  // the number of bytes removed from the front of `text`
 
-  // Requires: it ends with a line feed.
+  // Requires: `line` ends with a line feed.
   void add(std::string_view line) {
     text += line;
     if (text.size() <= kBytesMax) return;
-    // A quarter goes at once, so that not every line moves the text.
+    // Remove a quarter at once, so that not every line moves the text.
     const std::size_t removed = text.find('\n', text.size() - kBytesMax * 3 / 4) + 1;
     text.erase(0, removed);
     begin += removed;
   }
 
-  // Removes the text before this position, unless the position is one of an earlier process.
+  // Removes the text before `offset`, unless the offset stems from an earlier process.
   void skip_to(std::uint64_t offset) {
     if (offset > begin + text.size()) return;
     text.erase(0, std::max(offset, begin) - begin);

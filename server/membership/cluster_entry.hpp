@@ -1,4 +1,4 @@
-// As which node this process runs: the one that its data directory names, or a new one that finds its cluster first.
+// Determines this process's node identity: the one stored in the data directory, or a new one after finding a cluster.
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
@@ -17,14 +17,14 @@ namespace warren::server {
 // Used while the process starts. Requires: the constructor's references outlive it.
 class ClusterEntry {
  public:
-  // Chooses the port for peers, and sets it in `settings`. Functions throw std::runtime_error with a message for the
+  // Chooses the cluster port, and sets it in `settings`. Functions throw std::runtime_error with a message for the
   // operator. `is_restart`: see Server.
   ClusterEntry(boost::asio::io_context& context, Settings& settings, std::string run_dir, PeerIdentity self,
                bool is_restart);
 
-  // `is_new`: the data directory has no data.
+  // Returns the node's identity. `is_new`: the data directory is empty.
   cluster::NodeIdentity find_identity(bool is_new, StartupSocket& startup);
-  // Frees the port: the caller will listen on it.
+  // Returns the peer settings, and releases the reserved port so that the caller can listen on it.
   PeerSettings peer_settings(std::uint64_t incarnation);
   // Publishes the address for other nodes of this machine.
   void publish_address(StartupSocket& startup) const;
@@ -37,8 +37,8 @@ class ClusterEntry {
   Settings& settings_;
   const std::string run_dir_;
   const PeerIdentity self_;
-  boost::asio::ip::tcp::acceptor reserved_port_;  // so that nodes that start at the same time choose different ones
-  PortClaim port_claim_;                          // covers the moments between two listeners on that port
+  boost::asio::ip::tcp::acceptor reserved_port_;  // held so that nodes starting at the same time choose different ports
+  PortClaim port_claim_;  // covers the gaps between two listeners on that port
 };
 
 }  // namespace warren::server

@@ -14,7 +14,7 @@
 
 namespace warren::server {
 
-// Sends the request to the address that its text means on this host, and passes on the result.
+// Resolves the call's address on this host, sends the request, and passes the result to `on_result`.
 void send_call(PeerNetwork& peers, const std::string& run_dir, const ClusterSettings& settings, cluster::RpcCall call,
                std::function<void(const cluster::RpcResult&)> on_result);
 
@@ -45,8 +45,8 @@ class ClusterSearchDriver {
   PeerNetwork peers_;
   const Instant started_at_;
   std::optional<cluster::NodeIdentity> identity_;  // the result
-  std::string error_;                              // why there is none
-  Instant notify_at_ = 0;                          // the service manager, which would otherwise end the start
+  std::string error_;  // why there is no result
+  Instant notify_at_ = 0;  // when to next notify the service manager, which would otherwise abort the start
 };
 
 }  // namespace warren::server

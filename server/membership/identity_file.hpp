@@ -15,18 +15,18 @@ namespace warren::server {
 using cluster::StoredIdentity;
 
 struct IdentityOnDisk : StoredIdentity {
-  // An error of one of the two files; empty: both are equal.
+  // Describes a problem with one of the two files; empty if they are equal.
   std::string error = {};
 };
 
 // Returns nullopt if the directory has no such file. Throws std::runtime_error with a message if neither copy is valid.
 std::optional<IdentityOnDisk> read_identity(const std::string& data_dir);
-// Replaces both copies, each atomically, and syncs them. Returns an error for the operator.
+// Replaces both copies, each atomically, and fsyncs them. Returns an error for the operator.
 Result<Done, std::string> write_identity(const std::string& data_dir, const StoredIdentity& stored);
-// Changes the stored identity to that of a disc node. Requires: the data directory has the definitions.
+// Changes the stored identity to that of a disc node. Requires: the data directory contains the definitions.
 Result<Done, std::string> write_disc_identity(const std::string& data_dir);
-// Changes the stored identity of a founder to that of a node that has joined these peers. Should it lose its data, it
-// then waits for them instead of founding the cluster again. Does nothing for another node.
+// Changes a founder's stored identity to that of a node that has joined these peers. If the node later loses its data,
+// it waits for them instead of founding the cluster again. Does nothing unless the node is a founder.
 Result<Done, std::string> write_first_peers(const std::string& data_dir,
                                             const std::vector<broker::NodeDefinition>& peers);
 // Changes cluster::NodeIdentity::may_have_left of the stored identity.
@@ -35,7 +35,7 @@ Result<Done, std::string> write_may_have_left(const std::string& data_dir, bool 
 // Deletes the WALs and the store. The identity stays.
 void erase_data_files(const std::string& data_dir);
 
-// The node is a new one afterwards. Throws std::runtime_error with a message.
+// Deletes the identity, which makes this a new node. Throws std::runtime_error with a message.
 void erase_identity(const std::string& data_dir);
 
 // Returns a random number for a generation or an incarnation. Never 0.

@@ -14,7 +14,7 @@ struct LocalNode {
   std::string name;
   std::string cluster_name;
   std::string host;
-  std::uint16_t port = 0;  // for peers
+  std::uint16_t port = 0;  // the cluster port
   std::int64_t pid = 0;
 };
 
@@ -22,7 +22,7 @@ struct LocalNode {
 void register_node(const std::string& run_dir, const LocalNode& node);
 // Removes the address, unless another process with that name has published it.
 void unregister_node(const std::string& run_dir, const std::string& name);
-// Only nodes whose processes run.
+// Returns the registered nodes whose processes are running.
 std::vector<LocalNode> registered_nodes(const std::string& run_dir);
 
 // Resolves NAME, NAME:PORT or HOST:PORT as an operator gives it. Without a port, uses the one that a node of this

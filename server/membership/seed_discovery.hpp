@@ -16,12 +16,13 @@
 namespace warren::server {
 
 cluster::SeedSource seed_source(const ClusterSettings& settings);
-// The seeds of a list or of a StatefulSet. Empty for the other sources, and for a pod whose name has no ordinal.
+// Returns the seeds from a configured list or a StatefulSet. Empty for other discovery backends, and for a pod whose
+// name has no ordinal.
 std::vector<std::string> listed_seeds(const Settings& settings);
-// The port of a seed that names none and is no node of this host.
+// Returns the port for a seed that specifies none and is not a node on this host.
 std::uint16_t default_seed_port(const ClusterSettings& settings);
 
-// Resolves cluster_formation.dns.hostname again and again, without blocking.
+// Periodically resolves cluster_formation.dns.hostname, without blocking.
 class DnsSeeds {
  public:
   // Gets "ADDRESS:PORT" for each address, the lowest first. Not called when a lookup fails.
@@ -33,7 +34,7 @@ class DnsSeeds {
   DnsSeeds(const DnsSeeds&) = delete;
   ~DnsSeeds();
 
-  // Starts a lookup if DNS is the source of seeds and the last one is over and began an interval ago.
+  // Starts a lookup if seeds come from DNS, no lookup is running, and the last one began at least an interval ago.
   void refresh(Instant now);
 
  private:
@@ -41,7 +42,7 @@ class DnsSeeds {
   const ClusterSettings& settings_;
   const Instant interval_ms_;
   const Handler on_seeds_;
-  std::shared_ptr<Lookup> lookup_;  // null: none runs
+  std::shared_ptr<Lookup> lookup_;  // null unless a lookup is running
   Instant next_at_ = 0;
 };
 

@@ -25,7 +25,7 @@ struct ScrapedShard {
 // before this object does.
 class MetricsScraper {
  public:
-  // `process_status`: called on the first shard. `cluster_name`: of a cluster whose name was not set.
+  // `process_status` is called on the first shard. `cluster_name`: the default for a cluster whose name is not set.
   MetricsScraper(std::vector<ScrapedShard> shards, std::function<manage::ProcessStatus()> process_status,
                  std::string cluster_name);
 

@@ -12,8 +12,7 @@ namespace warren::server {
 // Collects the values of a scrape and passes them on, from any thread.
 using SampleCollector = std::function<void(manage::ScrapeRequest, SamplesHandler)>;
 
-// `log_in`: see HttpSite::on_login. It is not called if the settings
-// say that no login is needed.
+// `log_in`: see HttpSite::on_login. It is not called if the settings require no authentication.
 HttpSite metrics_site(const HttpListenerSettings& http, const MetricsSettings& settings, SampleCollector collect,
                       HttpRequestHandler log_in);
 

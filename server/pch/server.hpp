@@ -1,4 +1,4 @@
-// Precompiled for the sources of this module, which include what they need themselves.
+// The precompiled header of this module. Source files still include what they need.
 #include <fmt/format.h>
 #include <algorithm>
 #include <array>

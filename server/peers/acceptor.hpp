@@ -18,14 +18,14 @@
 
 namespace warren::server {
 
-// Admits peers that prove the cluster secret. A connection costs a few KiB for a few seconds until then. The number of
-// such connections is bounded: a new one replaces the oldest one of the busiest address.
+// Admits peers that prove they know the cluster secret. Until then, a connection costs a few KiB for a few seconds.
+// Such connections are limited in number; at the limit, a new one evicts the oldest from the busiest address.
 class PeerAcceptor {
  public:
   struct AcceptHandler {
     std::function<void(std::shared_ptr<FrameSocket>, const cluster::Hello&)> on_accepted;
     std::function<void(LogLine line)> log;
-    // A handshake has failed. `name`: the one that the peer has claimed; empty: TLS failed before that.
+    // Called when a handshake fails. `name`: the name that the peer claimed; empty if TLS failed before that.
     std::function<void(const std::string& name, const cluster::PeerError& why)> on_refused;
   };
 

@@ -21,10 +21,10 @@ struct ConnectTarget {
   std::uint16_t port = 0;
   std::string name = {};  // expected node name; empty: any
   std::chrono::milliseconds timeout{};
-  ShardIndex lane = 0;  // if that is the purpose
+  ShardIndex lane = 0;  // used if the connection is for a lane
 };
 
-// Makes one attempt, from the host name to a socket whose peer has proven the cluster secret.
+// Makes one connection attempt: resolves the host, connects, and has the peer prove the cluster secret.
 class Connector : public std::enable_shared_from_this<Connector> {
  public:
   // Called once, with a socket or with null and an error. Never called after cancel().
@@ -33,7 +33,7 @@ class Connector : public std::enable_shared_from_this<Connector> {
   static std::shared_ptr<Connector> start(boost::asio::io_context& context, const PeerIdentity& self,
                                           cluster::ConnectionPurpose purpose, ConnectTarget to, ConnectHandler outcome);
   void cancel();
-  // The attempt has failed although a process answered: one side did not accept the other.
+  // Whether the attempt failed although a process answered, because one side rejected the other.
   bool is_refused() const { return is_refused_; }
 
   Connector(boost::asio::io_context& context, const PeerIdentity& self, cluster::ConnectionPurpose purpose,

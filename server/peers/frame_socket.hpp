@@ -1,4 +1,4 @@
-// Frames between two nodes.
+// Sends and receives frames on a connection between two nodes.
 #pragma once
 
 #include <algorithm>
@@ -32,9 +32,10 @@ class FrameSocket : public std::enable_shared_from_this<FrameSocket> {
   struct FrameHandler {
     std::function<void(std::string_view)> on_preamble = {};  // called first, once
     std::function<void(cluster::PeerFrame, std::string_view)> on_frame;
-    std::function<void(const std::string& why)> on_closed;  // by the peer, or after an error
+    std::function<void(const std::string& why)> on_closed;  // closed by the peer, or after an error
     std::function<void()> on_read_end = {};                 // all complete frames of one read have been passed on
-    std::function<bool()> allows_long_turn = {};  // other work of the thread may wait some milliseconds; null: no
+    // Whether other work of the thread may wait a few milliseconds; null means no.
+    std::function<bool()> allows_long_turn = {};
   };
 
   explicit FrameSocket(ByteStream stream);
@@ -43,8 +44,9 @@ class FrameSocket : public std::enable_shared_from_this<FrameSocket> {
   void start(FrameHandler handler);
   // Passes all further frames to another handler, and allows longer ones.
   void set_handler(FrameHandler handler, std::size_t payload_bytes_max);
-  // Closes this object, and returns one for the same connection, with its unsent output. Only the thread of `context`
-  // may use that one, and it must call resume() and set_handler() first. Requires: the preamble has been received.
+  // Closes this object, and returns a new one for the same connection, including its unsent output. Only the thread of
+  // `context` may use the new object, and it must call resume() and set_handler() first. Requires: the preamble has
+  // been received.
   std::shared_ptr<FrameSocket> move_to(boost::asio::io_context& context);
   void resume();
   void send(FrameBytes bytes);
@@ -63,14 +65,14 @@ class FrameSocket : public std::enable_shared_from_this<FrameSocket> {
   void close();
   void close_when_written();
   bool closed() const { return closed_; }
-  // The peer's host closed the connection; the network did not fail.
+  // Whether the peer's host closed the connection, as opposed to a network failure.
   bool closed_by_peer() const { return closed_by_peer_; }
-  // One side did not accept the TLS handshake of the other, or the lack of one.
+  // Whether one side rejected the other's TLS handshake, or its lack of one.
   bool has_tls_failure() const { return has_tls_failure_; }
-  // The peer has sent its preamble.
+  // Whether the peer has sent its preamble.
   bool has_preamble() const { return has_preamble_; }
   const std::string& peer_address() const { return peer_address_; }
-  // The numeric address of the peer, without its port; empty: the connection has ended.
+  // Returns the peer's IP address without the port, or an empty string if the connection has ended.
   std::string peer_host() const;
   // Remembers the secret that the peer has proven in the handshake.
   void set_proven_secret(Secret secret) { proven_secret_ = std::move(secret); }
@@ -102,11 +104,11 @@ class FrameSocket : public std::enable_shared_from_this<FrameSocket> {
   std::shared_ptr<const FrameHandler> handler_;
   std::size_t payload_bytes_max_ = cluster::kHandshakeBytesMax;
   ByteBuffer input_;
-  std::size_t consumed_ = 0;  // bytes of input_
+  std::size_t consumed_ = 0;  // the bytes of input_ already processed
   bool has_preamble_ = false;
   bool has_received_ = false;
   std::deque<FrameBytes> output_;
-  std::size_t front_bytes_sent_ = 0;  // bytes of output_.front()
+  std::size_t front_bytes_sent_ = 0;  // the bytes of output_.front() already sent
   std::size_t unsent_bytes_ = 0;
   bool writing_ = false;  // a write is running or scheduled
   bool close_when_written_ = false;

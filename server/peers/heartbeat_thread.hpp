@@ -1,5 +1,6 @@
-// Watches the disk from a thread that never waits for it. While the thread that owns the connections does, this one
-// sends the heartbeats to peers. If that thread is stuck for any other reason, heartbeats stop and peers notice.
+// Monitors the disk from a thread that never blocks on it. While the thread that owns the peer connections is blocked
+// on the disk, this thread sends the heartbeats. If that thread is stuck for any other reason, heartbeats stop and
+// peers notice.
 #pragma once
 
 #include <chrono>
@@ -21,13 +22,13 @@ class HeartbeatThread {
   // replicated queues have moved long before.
   static constexpr std::chrono::milliseconds kDiskWaitMax{10'000};
 
-  // Called on this thread, at most one of them in each period.
+  // Callbacks that run on the heartbeat thread, at most one per period.
   struct Calls {
-    std::function<void(cluster::DiskStatus)> send;    // the first shard has waited for a period, and still does
-    std::function<void(cluster::DiskStatus)> report;  // it can take the status, which has changed
+    std::function<void(cluster::DiskStatus)> send;  // sends a heartbeat: the first shard has been blocked for a period
+    std::function<void(cluster::DiskStatus)> report;  // reports a changed status: the first shard is free to take it
   };
 
-  // `shards`: those of all shards, in their order. Requires: they and `monitor` outlive it.
+  // `shards`: the DiskCalls of all shards, in order. Requires: they and `monitor` outlive this object.
   HeartbeatThread(std::vector<DiskCalls*> shards, const DiskMonitor& monitor, std::chrono::milliseconds period,
                   Calls calls);
   HeartbeatThread(const HeartbeatThread&) = delete;

@@ -18,10 +18,10 @@ namespace warren::server {
 // reconnects by itself, and serves until the batch stream is reset. Lives on the thread of its context.
 class Lane : public std::enable_shared_from_this<Lane> {
  public:
-  // None is called after close().
+  // No callback is called after close().
   struct LaneHandler {
     std::function<void(ShardIndex to, shard::ShardBatch&)> on_batch;
-    // The lane has closed itself, and lost batches. The stream must be reset.
+    // Called when the lane has closed itself and lost batches. The stream must be reset.
     std::function<void(const std::string& why)> on_broken;
     std::function<bool()> allows_long_turn;  // see FrameSocket::FrameHandler
   };
@@ -33,7 +33,7 @@ class Lane : public std::enable_shared_from_this<Lane> {
   void open(const AgreedStream& stream);
   // Takes over an authenticated connection. Closes it if the lane is not open.
   void set_socket(std::shared_ptr<FrameSocket> socket);
-  // The batch waits until the lane is open and connected. After close() it is dropped.
+  // Queues the batch until the lane is open and connected. After close(), batches are dropped.
   void send(ShardIndex to, const shard::ShardBatch& batch);
   // See PeerNetwork::on_secrets_changed().
   void on_secrets_changed();

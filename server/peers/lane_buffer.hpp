@@ -1,4 +1,4 @@
-// The frames of one lane that are not acknowledged, and the count of the received ones. No sockets here.
+// Keeps a lane's unacknowledged frames, and counts the received ones. No I/O.
 #pragma once
 
 #include <cstddef>
@@ -9,19 +9,20 @@
 
 namespace warren::server {
 
-// With these, a lane resumes after the last received frame, whatever happens to its connections. One object serves one
-// batch stream; the counts start at zero on both sides.
+// Lets a lane resume after the last received frame, whatever happens to its connections. One object serves one batch
+// stream; the counts start at zero on both sides.
 class LaneBuffer {
  public:
-  // Bytes that may wait for an acknowledgement. One frame alone may be longer. The windows of a shard hold it back long
-  // before. Large bodies do not count: a frame only refers to them, and many frames may refer to the same one.
+  // The limit on unacknowledged bytes, which a single frame may exceed. A shard's flow control stops it long before
+  // this. Large bodies do not count: a frame only refers to them, and many frames may refer to the same one.
   static constexpr std::size_t kUnackedBytesMax = 512 << 20;
 
   // ---- sending ----
 
-  // False: the limit would be exceeded.
+  // Adds a frame. Returns false if that would exceed the limit.
   [[nodiscard]] bool push(FrameBytes frame);
-  // The peer has received this many frames in all. False: more than were sent, or fewer than before.
+  // Records that the peer has received `up_to` frames in total. Returns false if that is more than were sent, or fewer
+  // than it reported before.
   [[nodiscard]] bool on_ack(std::uint64_t up_to);
   const std::deque<FrameBytes>& unacked_frames() const { return unacked_frames_; }
 
@@ -42,8 +43,8 @@ class LaneBuffer {
 
  private:
   std::deque<FrameBytes> unacked_frames_;
-  std::size_t unacked_bytes_ = 0;  // that these frames have copied
-  std::uint64_t acked_ = 0;        // frames before the first of them
+  std::size_t unacked_bytes_ = 0;  // the bytes copied into those frames
+  std::uint64_t acked_ = 0;  // the number of frames acknowledged so far
   std::uint64_t received_ = 0;
   std::uint64_t last_ack_sent_ = 0;  // at most received_
   std::size_t bytes_since_ack_ = 0;

@@ -1,4 +1,4 @@
-// Keeps up one connection to one peer: the control connection, or a lane.
+// Maintains one connection to one peer: the control connection, or a lane.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -17,28 +17,28 @@ namespace warren::server {
 
 // The node with the smaller name connects, the other one waits. A newer connection replaces an older one.
 //
-// Either side closes a connection that stays silent although it expects input. TCP does not notice a proxy that
+// Either side closes a connection on which it expects input but receives none. TCP does not notice a proxy that
 // acknowledges everything and forwards nothing.
 class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
  public:
   struct ConnectionHandler {
     std::function<cluster::StreamState()> make_stream_state;
-    // Both sides have sent their stream state. False: close the connection.
+    // Called when both sides have sent their stream state. Returns false to close the connection.
     std::function<bool(const cluster::StreamState& remote)> on_established;
     std::function<void(cluster::PeerFrame, std::string_view)> on_frame;
-    // Whether the peer owes this node a frame. Null: always, because it sends heartbeats.
+    // Whether a frame from the peer is due. If null, one always is, because the peer sends heartbeats.
     std::function<bool()> expects_input = {};
     // Returns why the process that has sent this stream state must not connect, if there is a reason.
     std::function<std::optional<cluster::PeerError>(const cluster::StreamState& remote)> check_process = {};
-    // The peer's host has closed an established connection.
+    // Called when the peer's host closes an established connection.
     std::function<void()> on_closed_by_peer = {};
     // See FrameSocket::FrameHandler.
     std::function<void()> on_read_end = {};
     std::function<bool()> allows_long_turn = {};
   };
 
-  // `lane`: its number; none: the control connection. Requires: context and address outlive it, and close() is called
-  // before its destruction.
+  // `lane`: the lane number, or nullopt for the control connection. Requires: `context` and `address` outlive this
+  // object, and close() is called before its destruction.
   PeerConnection(PeerContext& context, const PeerAddress& address, std::optional<ShardIndex> lane,
                  ConnectionHandler handler);
 
@@ -46,9 +46,9 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   void start();
   // Takes over an authenticated connection.
   void set_socket(std::shared_ptr<FrameSocket> socket);
-  // Null before both sides have sent their stream state.
+  // Returns the socket, or null until both sides have sent their stream state.
   FrameSocket* ready() const { return is_established_ ? socket_.get() : nullptr; }
-  // Is cleared when a connection is established.
+  // The last refusal, which is cleared when a connection is established.
   Refusal& refusal() { return refusal_; }
   // Closes the connection and makes a new one.
   void reconnect();
@@ -83,12 +83,12 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   cluster::StreamState sent_state_;
   bool is_established_ = false;
   bool closed_ = false;
-  boost::asio::steady_timer timer_;  // until the next attempt, for the peer's stream state, or for check_silence()
+  boost::asio::steady_timer timer_;  // times the next attempt, the wait for the peer's stream state, or check_silence()
   std::chrono::milliseconds backoff_;
   std::chrono::milliseconds silence_interval_;
-  bool was_unresponsive_ = false;  // at the last check of this connection
+  bool was_unresponsive_ = false;  // the peer had sent nothing at the last check
   Refusal refusal_;
-  std::string last_error_;  // that was logged; empty after a success
+  std::string last_error_;  // the last error logged; empty after a success
 };
 
 }  // namespace warren::server

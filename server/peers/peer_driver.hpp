@@ -28,7 +28,8 @@ class PeerDriver {
   std::uint16_t port() const { return peers_.port(); }
   // Sends a shard's messages to peers. Called on that shard's thread.
   void apply_effects(ShardIndex from, shard::ShardEffects& effects);
-  // Called before any thread starts. `serving` is called on the first shard's thread, with whether clients may connect.
+  // Must be called before any thread starts. `serving` is called on the first shard's thread, with whether clients may
+  // connect.
   void set_admin(NodeAdmin& admin, std::function<void(bool)> serving);
   // Called before any thread starts. `deliver` is called on the first shard's thread.
   void set_registry(std::function<void(std::vector<registry::Output>)> deliver) {

@@ -18,8 +18,8 @@
 
 namespace warren::server {
 
-// The thread of the first shard has the control connections, and must make all calls unless they name another one. The
-// thread of each shard has its lanes. Events are never called from inside a call, and are in order for each connection.
+// The first shard's thread owns the control connections, and must make all calls unless noted otherwise. Each shard's
+// thread owns its lanes. Events are never raised from inside a call, and are in order for each connection.
 class PeerNetwork {
  public:
   using Events = PeerEvents;
@@ -47,15 +47,15 @@ class PeerNetwork {
   // Called on the thread of the shard `batch.from`. Delivers the batches from that shard to each other one in order,
   // while both processes run and neither resets the stream. Otherwise PeerEvents::on_reset is called.
   void send_batch(NodeId to, ShardIndex to_shard, const shard::ShardBatch& batch);
-  // The controller has marked the node as down: both sides drop all batches in flight. That includes those that a
-  // shard sends before it gets PeerEvents::on_reset.
+  // Called when the controller has marked the node as down. Both sides drop all batches in flight, including those that
+  // a shard sends before it gets PeerEvents::on_reset.
   void reset(NodeId node);
 
   // Sends a request to a node that has the cluster secret, member or not. Calls `outcome` once, later.
   void call(std::string host, std::uint16_t port, std::string request, int timeout_ms, RpcHandler outcome);
   void reply(std::uint64_t rpc_id, std::string_view response) { rpc_.reply(rpc_id, response); }
 
-  // Why this node and that member recently refused to connect to each other; none if they did not.
+  // Returns why this node and the named member recently refused to connect, or nullopt if they did not.
   std::optional<cluster::PeerError> refusal(const std::string& name);
 
   // Closes the connections whose peers have proven a secret that this node no longer accepts. Members connect again at
@@ -77,14 +77,15 @@ class PeerNetwork {
   void drop_peer(NodeId node);
   // Calls `call` later on the thread of the first shard, unless this is closed by then. Callable from any thread.
   void run_later(std::function<void()> call);
-  // Calls `call` at once for the first shard, and later for each other one. The order is the same for all of them.
+  // Calls `call` at once for the first shard, and later for each other one. All shards see such calls in the same
+  // order.
   void for_all_shards(const std::function<void(ShardLanes&)>& call);
   void reset_lanes(NodeId node, bool has_ended);
   ShardLanes::Requests lane_requests();
 
   PeerContext context_;
   RpcEndpoint rpc_;
-  // Also of former peers. A forced recovery may bring one back, and the ids of its streams must continue to grow.
+  // Includes former peers: a forced recovery may bring one back, and its stream ids must continue to grow.
   std::map<NodeId, StreamAgreement> agreements_;
   std::map<NodeId, std::shared_ptr<RemoteNode>> peers_;
   std::vector<std::unique_ptr<ShardLanes>> lanes_;  // by shard

@@ -19,7 +19,7 @@ class RemoteNode {
  public:
   // Passes the results of the agreement to the lanes of all shards.
   struct StreamHandler {
-    std::function<void(bool has_ended)> on_reset;  // by the peer, or by the end of its process
+    std::function<void(bool has_ended)> on_reset;  // the peer reset the stream, or its process ended
     std::function<void(const AgreedStream&)> on_agreed;
   };
 
@@ -31,9 +31,9 @@ class RemoteNode {
   // Whether this new connection cannot come from the connected process, which is alive on another host.
   bool is_from_second_process(const FrameSocket& socket) const;
   Refusal& refusal() { return connection_->refusal(); }
-  // Why this node has refused somebody who claimed the peer's name. Only for operators.
+  // Why this node refused an unauthenticated peer that claimed this name. For display to operators only.
   Refusal& unverified_refusal() { return unverified_refusal_; }
-  // Also finds out whether the port refuses connections, which shows that no process of the node is running.
+  // Starts connecting. Also checks whether the port refuses connections, which shows that the node is not running.
   void start();
   // Changes the address of the same node.
   void update(const PeerAddress& address) { address_ = address; }
@@ -50,7 +50,7 @@ class RemoteNode {
   void close();
 
  private:
-  // Adds what the agreement does not know.
+  // Fills in the stream state's fields that StreamAgreement does not know.
   cluster::StreamState complete(cluster::StreamState state) const;
   void send_state(const cluster::StreamState& state);
   void on_connected(const cluster::StreamState& remote);
@@ -66,10 +66,10 @@ class RemoteNode {
   const StreamHandler handler_;
   StreamAgreement& agreement_;
   std::shared_ptr<PeerConnection> connection_;
-  std::uint64_t incarnation_ = 0;                           // of the last connected process
-  ShardIndex shards_ = 0;                                   // of that process
-  std::chrono::steady_clock::time_point last_received_at_;  // when that process has last sent a frame
-  std::optional<bool> is_version_supported_;                // of that process; none until its first heartbeat
+  std::uint64_t incarnation_ = 0;  // the incarnation of the last connected process
+  ShardIndex shards_ = 0;  // the shard count of that process
+  std::chrono::steady_clock::time_point last_received_at_;  // when that process last sent a frame
+  std::optional<bool> is_version_supported_;  // for that process; nullopt until its first heartbeat
   std::shared_ptr<EndProbe> probe_;
   bool is_closed_ = false;
   Refusal unverified_refusal_;

@@ -15,8 +15,8 @@
 
 namespace warren::server {
 
-// The shard sends on the lane with its own number. If a peer has more shards than this node, the thread also receives
-// on every further lane whose number is equal to that modulo the shards of this node.
+// Shard k sends on lane k. If a peer has more shards than this node, the thread also receives on every lane whose
+// number equals k modulo this node's shard count.
 //
 // Everything but run() must be called on the shard's thread.
 class ShardLanes {
@@ -27,8 +27,8 @@ class ShardLanes {
     std::function<void(NodeId)> check_peer;  // batches wait for a stream; it must be reset if the node is no peer
   };
 
-  // `all`: those of every shard, this one included. Requires: they outlive this, and close() is called before its
-  // destruction.
+  // `all`: the ShardLanes of every shard, including this one. Requires: they outlive this object, and close() is called
+  // before its destruction.
   ShardLanes(PeerContext context, ShardIndex shard, const std::vector<std::unique_ptr<ShardLanes>>& all,
              Requests requests);
   ShardLanes(const ShardLanes&) = delete;
@@ -62,8 +62,9 @@ class ShardLanes {
 
  private:
   struct Peer {
-    std::map<ShardIndex, std::shared_ptr<Lane>> lanes;  // by number; of the present stream, or waiting for the next one
-    std::uint64_t resets = 0;                           // so far
+    // By lane number; in the current stream, or waiting for the next.
+    std::map<ShardIndex, std::shared_ptr<Lane>> lanes;
+    std::uint64_t resets = 0;  // the number of resets so far
   };
 
   Lane& lane(NodeId node, ShardIndex number);
@@ -75,7 +76,7 @@ class ShardLanes {
   const ShardIndex shard_;
   const std::vector<std::unique_ptr<ShardLanes>>& all_;
   const Requests requests_;
-  std::map<NodeId, Peer> peers_;  // former ones stay, without lanes
+  std::map<NodeId, Peer> peers_;  // former peers stay in the map, without lanes
 };
 
 }  // namespace warren::server

@@ -15,10 +15,10 @@ namespace warren::server {
 // begun a later round ignores the earlier ones, so a round may end for one side only; the next one repairs that.
 class StreamAgreement {
  public:
-  // `incarnation`: of this process.
+  // `incarnation`: this process's incarnation.
   explicit StreamAgreement(std::uint64_t incarnation) : incarnation_(incarnation) {}
 
-  // Has the fields that belong to the agreement: both incarnations, the stream id and the round.
+  // Returns the fields that belong to the agreement: both incarnations, the stream id and the round.
   cluster::StreamState state() const;
   bool is_established() const { return peer_incarnation_ != 0; }
 
@@ -27,20 +27,20 @@ class StreamAgreement {
   void reset();
 
   struct Outcome {
-    std::optional<cluster::StreamState> reply;  // must be sent
+    std::optional<cluster::StreamState> reply;  // if set, the caller must send it
     bool is_agreed = false;                     // a round has ended, and the lanes may connect
     bool was_reset = false;                     // the former stream is lost, with everything in flight
-    bool has_peer_ended = false;                // it is lost because the peer is another process now
+    bool has_peer_ended = false;  // the stream is lost because the peer has restarted
   };
-  // Requires: the state has come on the present connection.
+  // Handles the peer's state. Requires: it arrived on the current connection.
   Outcome on_state(const cluster::StreamState& remote);
 
  private:
   std::uint64_t incarnation_;
-  std::uint64_t stream_id_ = 0;         // of the last established stream
-  std::uint64_t peer_incarnation_ = 0;  // in that stream; zero once it is reset
+  std::uint64_t stream_id_ = 0;  // the id of the last established stream
+  std::uint64_t peer_incarnation_ = 0;  // the peer's incarnation in that stream; 0 after a reset
   std::uint64_t round_ = 0;
-  bool is_round_open_ = false;  // the peer's state of that round has not come yet
+  bool is_round_open_ = false;  // the peer's state for the current round has not arrived yet
 };
 
 }  // namespace warren::server

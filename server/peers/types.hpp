@@ -36,7 +36,7 @@ struct PeerSettings {
 struct AgreedStream {
   PeerAddress peer;
   cluster::StreamState own_state;
-  ShardIndex lanes = 0;  // the shards of the node that has more
+  ShardIndex lanes = 0;  // the larger of the two nodes' shard counts
 };
 
 // Why a connection was not accepted by one of its sides.
@@ -46,7 +46,7 @@ class Refusal {
     reason_ = std::move(reason);
     time_ = std::chrono::steady_clock::now();
   }
-  // Returns none if the last refusal is older than five seconds. A running peer tries again much sooner.
+  // Returns nullopt if the last refusal is older than five seconds. A running peer retries much sooner.
   std::optional<cluster::PeerError> reason() const {
     return std::chrono::steady_clock::now() - time_ < std::chrono::seconds(5) ? reason_ : std::nullopt;
   }
@@ -56,16 +56,17 @@ class Refusal {
   std::chrono::steady_clock::time_point time_;
 };
 
-// Called on the thread of the first shard, unless they name another shard. `log` is called on any of these threads.
+// Callbacks that run on the first shard's thread, unless they name another shard. `log` runs on any shard's thread.
 struct PeerEvents {
   std::function<void(NodeId from, std::string bytes)> on_control;
   std::function<void(NodeId from, ShardIndex to, shard::ShardBatch)> on_batch;
   // The batch stream was reset, and everything in flight in either direction is lost. Called once for every shard.
-  // `ended`: so has the peer's process.
+  // `ended`: the peer's process has ended too.
   std::function<void(NodeId, ShardIndex shard, bool ended)> on_reset;
   // The connection to that process was closed, its port refuses the next one, and none has been made since.
   std::function<void(NodeId, std::uint64_t incarnation)> on_port_refused;
-  std::function<void(NodeId, std::uint64_t incarnation)> on_connected;    // the peer runs as this process
+  // A connection to this process of the peer is established.
+  std::function<void(NodeId, std::uint64_t incarnation)> on_connected;
   std::function<void(std::uint64_t rpc_id, std::string request)> on_rpc;  // answered by PeerNetwork::reply
   std::function<void(LogLine line)> log;
   // Whether clients of the shard wait for single responses, so that its lanes must keep their turns short.
@@ -78,8 +79,8 @@ struct PeerContext {
   PeerIdentity identity;
   std::uint64_t incarnation = 0;
   PeerEvents events;
-  ShardIndex shards = 1;                                       // of this node
-  NodeId self = {};                                            // none: not a member yet
+  ShardIndex shards = 1;  // this node's shard count
+  NodeId self = {};  // unset until the node is a member
   std::uint64_t cluster = 0;                                   // see cluster::StreamState
   std::shared_ptr<bool> alive = std::make_shared<bool>(true);  // null after close(): no event may be called
 };

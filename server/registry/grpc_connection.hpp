@@ -36,11 +36,11 @@ class GrpcConnection final : public RegistryClient, public std::enable_shared_fr
   std::size_t held_output_bytes() const override { return held_bytes_; }
 
  private:
-  // All outputs of one turn of the thread leave with one write.
+  // Schedules run(), so that all output of one event loop turn is sent in one write.
   void run_later();
   // If the work throws, logs the exception and closes the connection.
   void run_guarded(void (GrpcConnection::*work)());
-  // Writes what the session has, and waits for what it needs.
+  // Writes the session's pending output, and waits for the socket as needed.
   void run();
   void read();
   // Returns false if the connection has failed.
@@ -50,9 +50,9 @@ class GrpcConnection final : public RegistryClient, public std::enable_shared_fr
   const registry::ClientId id_;
   ByteStream stream_;
   RegistryContext& context_;
-  const std::string address_;  // of the client, for the log
+  const std::string address_;  // the client's address, for the log
   registry::nacos::GrpcSession session_;
-  std::string output_;  // the socket has not taken it yet
+  std::string output_;  // output that the socket has not accepted yet
   std::size_t held_bytes_ = 0;
   bool is_scheduled_ = false;
   bool awaits_input_ = false;

@@ -12,8 +12,8 @@
 
 namespace warren::server {
 
-// Turns each request into a call of the registry. Credentials may be in the body, so most requests are read before
-// their login is known. If the header of a long request has credentials, they are checked before the body is read.
+// Turns each request into a call of the registry. Credentials may be in the body, so most requests are read before they
+// are authenticated. If the header of a long request contains credentials, they are checked before the body is read.
 class NacosHandler final : public RegistryClient, public HttpHandler {
  public:
   // Requires: the context outlives this object.
@@ -31,7 +31,7 @@ class NacosHandler final : public RegistryClient, public HttpHandler {
 
  private:
   void on_header() override;
-  // Pays for the bytes as they arrive, because declaring a length costs a client nothing.
+  // Charges for body bytes as they arrive, because declaring a length costs a client nothing.
   void on_body_growth(std::size_t bytes) override;
   void on_body(std::string body) override;
   void on_failure(HttpFailure failure, std::string_view reason) override;
@@ -52,13 +52,13 @@ class NacosHandler final : public RegistryClient, public HttpHandler {
   RegistryContext& context_;
   HttpConnection connection_;
   registry::nacos::InputShare share_;
-  const registry::nacos::HttpRoute* route_ = nullptr;  // of the present request
+  const registry::nacos::HttpRoute* route_ = nullptr;  // the route of the current request
   registry::nacos::Form form_;
-  registry::nacos::HttpCall call_;     // without a reply: only the check before the body
+  registry::nacos::HttpCall call_;  // has no reply during the credential check that precedes the body
   std::shared_ptr<const bool> login_;  // set while a password is checked
   bool is_held_ = false;               // a long poll waits for its reply
   registry::nacos::Text output_;       // the body of the reply, until the client has taken it
-  std::size_t held_bytes_ = 0;         // of `output_`, as the context knows them
+  std::size_t held_bytes_ = 0;  // the bytes of `output_` that have been reported to the context
 };
 
 }  // namespace warren::server

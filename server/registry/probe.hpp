@@ -1,4 +1,4 @@
-// Tries whether a persistent instance accepts a TCP connection.
+// Checks whether a persistent instance accepts a TCP connection.
 #pragma once
 
 #include <boost/asio/io_context.hpp>

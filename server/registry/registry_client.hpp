@@ -1,4 +1,4 @@
-// A connection of the registry's clients, and what it needs from its server.
+// The interface of a registry client's connection, and what such a connection needs from its server.
 #pragma once
 
 #include <cstddef>
@@ -26,20 +26,20 @@ using CheckRegistryLogin = std::function<void(HttpCaller, std::function<void(Reg
 using RunAdminTask = std::function<void(registry::nacos::AdminTask, std::string user, std::string address,
                                         std::function<void(registry::nacos::HttpReply)>)>;
 
-// All of it lives on the thread of the RegistryServer.
+// State shared by the registry's connections. Used only on the RegistryServer's thread.
 struct RegistryContext {
   HttpListenerSettings http;
-  std::string node_host;  // in the name of this node
+  std::string node_host;  // the host part of this node's name
   CheckRegistryLogin check_login;
   RunAdminTask run_admin_task = nullptr;
   std::function<void(registry::Input)> submit = nullptr;
   std::function<void(registry::ClientGone)> on_closed = nullptr;
-  // A connection holds this many more, or fewer, bytes of output.
+  // Called with the change in the number of output bytes that a connection holds.
   std::function<void(std::ptrdiff_t)> on_output_held = nullptr;
   registry::nacos::SharedState shared = {};
 };
 
-// No function closes the connection within the call, except close(). Requires: the context outlives it.
+// Only close() closes the connection synchronously. Requires: the context outlives it.
 class RegistryClient {
  public:
   virtual ~RegistryClient() = default;
@@ -52,7 +52,7 @@ class RegistryClient {
   virtual bool tick(Instant now) = 0;
   // Sends the client to another node.
   virtual void end() = 0;
-  // Calls RegistryContext::on_closed, the first time.
+  // Closes the connection. The first call invokes RegistryContext::on_closed.
   virtual void close() = 0;
   virtual bool has_login() const = 0;
   virtual std::size_t held_output_bytes() const = 0;

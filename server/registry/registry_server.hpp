@@ -27,7 +27,7 @@ namespace warren::server {
 // Public functions are callable from any thread.
 class RegistryServer {
  public:
-  // The port of gRPC is that of HTTP plus this.
+  // The gRPC port is the HTTP port plus this offset.
   static constexpr std::uint16_t kGrpcOffset = 1000;
   // Passes inputs on to the node's registry, in order.
   using Submit = std::function<void(std::vector<registry::Input>)>;
@@ -36,17 +36,17 @@ class RegistryServer {
                  CheckRegistryLogin check_login, RunAdminTask run_admin_task);
   ~RegistryServer();
 
-  // Opens the ports. Returns a message for the operator if that fails; empty: they are open. Must come first.
+  // Opens the ports. Returns an error message for the operator, or an empty string on success. Must be called first.
   std::string open();
   void start();
   // Ends the thread. No callback is called afterwards.
   void join();
   void deliver(std::vector<registry::Output> outputs);
-  // While it is off, clients are sent to other nodes.
+  // While serving is off, clients are redirected to other nodes.
   void set_serving(bool on);
   void reload_certificates();
   std::vector<cluster::ListenerInfo> listeners() const;
-  // The certificates of the listener on this port; null: it has none.
+  // Returns the TLS server of the listener on this port, or null if it does not use TLS.
   const TlsServer* tls_at(std::uint16_t port) const;
   // Sets the number of connections and their limit.
   void describe(manage::ProcessStatus& status) const {
@@ -60,7 +60,7 @@ class RegistryServer {
     bool is_grpc = false;
     boost::asio::ip::tcp::acceptor acceptor;
     std::shared_ptr<TlsServer> tls = nullptr;
-    bool is_paused = false;  // after an error, until the next tick
+    bool is_paused = false;  // paused after an error, until the next tick
   };
 
   std::string open(ListenerSettings where, bool is_grpc);
@@ -71,7 +71,7 @@ class RegistryServer {
   void on_output_held(std::ptrdiff_t bytes);
   void deliver_some();
   void tick();
-  // Null: it has gone.
+  // Returns null if the client has disconnected.
   RegistryClient* find(registry::ClientId id) const;
   // Calls work(client) if the client is still connected. If that throws, logs the exception and closes the connection.
   template <class Work>
@@ -84,18 +84,18 @@ class RegistryServer {
 
   const std::size_t connections_max_;
   const Submit submit_;
-  RegistryContext shared_;  // before the context, whose handlers own connections
+  RegistryContext shared_;  // declared before the context, whose handlers own connections
   boost::asio::io_context context_{1};
   boost::asio::steady_timer timer_{context_};
   std::list<Listener> listeners_;
   DescriptorLimit descriptors_;
   std::unordered_map<registry::ClientId, std::shared_ptr<RegistryClient>> clients_;
   const std::size_t strangers_max_;
-  Crowd strangers_;  // clients that had not logged in when they were last looked at
+  Crowd strangers_;  // clients that had not authenticated when last checked
   std::atomic<std::size_t> connection_count_ = 0;
   registry::ClientId last_client_ = 0;
-  std::vector<registry::Input> inputs_;       // of this turn of the thread
-  std::size_t held_output_bytes_ = 0;         // of all clients
+  std::vector<registry::Input> inputs_;  // the inputs collected in this event loop turn
+  std::size_t held_output_bytes_ = 0;  // summed over all clients
   std::deque<registry::Output> undelivered_;  // if not empty, deliver_some() is posted
   Instant ticked_at_ = 0;
   std::thread thread_;

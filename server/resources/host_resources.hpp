@@ -10,18 +10,18 @@ namespace warren::server {
 // Memory that the process may use: that of the machine, or less if a container or cgroup limits it.
 std::uint64_t memory_total_bytes();
 
-// Returns the total in the text of /proc/meminfo; the maximum if there is none. An LXC container shows its limit only
-// there.
+// Returns the total memory from the text of /proc/meminfo, or the maximum value if it is missing. An LXC container
+// shows its limit only there.
 std::uint64_t listed_memory_bytes(std::istream& summary);
 
-// Returns the lowest memory limit of the process's cgroups and their ancestors, of version 1 and 2; the maximum if
-// there is none. `groups`: the text of /proc/self/cgroup. `mount`: where cgroups are mounted.
+// Returns the lowest memory limit of the process's cgroups and their ancestors, for cgroup v1 and v2, or the maximum
+// value if there is none. `groups`: the text of /proc/self/cgroup. `mount`: where cgroups are mounted.
 std::uint64_t cgroup_memory_limit_bytes(std::istream& groups, const std::string& mount);
 // Returns the lowest CPU quota in the same way, in whole cores and rounded up.
 std::uint64_t cgroup_cores_limit(std::istream& groups, const std::string& mount);
 
 std::uint64_t memory_resident_bytes();
-// The part of the resident memory that files back.
+// Returns the file-backed part of the resident memory.
 std::uint64_t memory_mapped_bytes();
 
 // Returns the space available to the process on the file system of the directory, or 0 on error.
@@ -30,7 +30,7 @@ std::uint64_t disk_free_bytes(const std::string& directory);
 // Identifies this boot of the operating system. Never 0.
 std::uint64_t boot_id();
 
-// Cores that the process can keep busy: those that it may run on, or fewer if a cgroup has a CPU quota.
+// Returns the number of usable cores: those that the process may run on, or fewer under a cgroup CPU quota.
 unsigned cores();
 
 }  // namespace warren::server

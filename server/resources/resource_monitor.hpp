@@ -28,23 +28,23 @@ class ResourceMonitor {
   ResourceMonitor(boost::asio::io_context& context, const Settings& settings, AmqpListeners& listeners,
                   const NodeDisk& disk, const std::vector<std::unique_ptr<ShardThread>>& threads);
 
-  // Reports now, and then at intervals.
+  // Reports to the shards now, and then periodically.
   void start();
   void stop() { timer_.cancel(); }
-  // The memory watermark and the disk limit of these settings take effect now.
+  // Applies the memory watermark and the disk limit of these settings immediately.
   void set_limits(const Settings& settings);
-  // As above, for one setting by its name. The settings of the node stay unchanged. Callable from any thread.
+  // Like set_limits(), for one named setting. The node's settings stay unchanged. Callable from any thread.
   Result<Done, std::string> apply(const manage::SetSetting& wanted);
   shard::ResourceLimits limits() const { return {memory_limit_bytes_, disk_limit_bytes_}; }
-  // Sets the resources in the status. Callable from any thread.
+  // Fills in the resource fields of the status. Callable from any thread.
   void describe(manage::ProcessStatus& status) const;
 
  private:
-  // The settings that decide the limits. Those that are shares of the total memory follow it when it changes.
+  // Apply the settings that determine the limits. A limit that is a share of total memory follows changes in the total.
   void set_memory_limit(const Settings& settings);
   void set_disk_limit(const Settings& settings);
   void follow_total_memory();
-  // Returns the resident memory that it has reported.
+  // Reports to the shards, and returns the resident memory that it reported.
   std::uint64_t report();
   std::uint64_t client_count() const;
   std::uint64_t available_disk_bytes() const;
@@ -56,7 +56,7 @@ class ResourceMonitor {
   boost::asio::steady_timer timer_;
   std::atomic<std::uint64_t> memory_limit_bytes_ = 0;
   std::atomic<std::uint64_t> disk_limit_bytes_ = 0;
-  // Of the total memory; 0: the limit does not depend on what the node measures.
+  // The memory limit as a share of total memory; 0 if the limit does not depend on the measured total.
   std::atomic<double> memory_share_ = 0;
   std::atomic<double> disk_share_ = 0;
   std::uint64_t total_memory_bytes_;

@@ -21,7 +21,7 @@ struct Assignment {
   std::string name;  // as in rabbitmq.conf
   std::string value;
   std::string place;           // "file:line", or the name of a variable
-  bool has_variables = false;  // "$(NAME)" in the value stands for another setting, or a variable of the environment
+  bool has_variables = false;  // "$(NAME)" in the value refers to another setting or an environment variable
 };
 
 class Assignments {
@@ -33,8 +33,8 @@ class Assignments {
   void add_error(std::string_view place, std::string_view why);
   void add_notice(std::string notice) { notices_.push_back(std::move(notice)); }
 
-  // Applies the valid assignments and adds the notices, also if there are errors. The error has a line for each, in the
-  // order of the sources. Call it once.
+  // Applies the valid assignments and adds the notices, even if there are errors. The error contains one line per
+  // invalid assignment, in source order. Call it once.
   Result<Done, std::string> apply(const SettingsSource& source, Settings& settings);
 
  private:
@@ -42,19 +42,20 @@ class Assignments {
     Assignment assignment;
     std::size_t order = 0;
   };
-  // Items of a list are in the order of their numbers, and a list follows the setting that disables it.
+  // Orders the items of a list by their numbers, and places a list after the setting that disables it.
   struct NumbersInOrder {
     bool operator()(const std::string& a, const std::string& b) const;
   };
 
   void substitute_variables(const SettingsSource& source);
-  // Returns an error message, or an empty text. `depth`: of settings that name settings.
+  // Appends the value with its variables expanded. Returns an error message, or an empty string. `depth`: the nesting
+  // level of settings that refer to settings.
   std::string append_value(const Assignment& assignment, const SettingsSource& source, int depth,
                            std::string& out) const;
   void drop_overridden();
 
   std::map<std::string, Entry, NumbersInOrder> by_name_;
-  std::map<std::size_t, std::string> errors_;  // by order
+  std::map<std::size_t, std::string> errors_;  // keyed by source order
   std::vector<std::string> notices_;
   std::size_t next_order_ = 0;
 };
@@ -63,7 +64,7 @@ class Assignments {
 bool parse_setting(const SettingRow& row, std::string_view name, const SettingValue& value, Settings& settings);
 
 // Sets one setting. `last`: the row of the previous call, to recognise the first item of a list. Returns an error
-// message, or an empty text.
+// message, or an empty string.
 std::string apply_value(Settings& settings, std::string_view name, std::string_view value, const SettingRow*& last);
 
 }  // namespace warren::server

@@ -1,4 +1,4 @@
-// Settings of the node's part in a cluster.
+// Cluster settings.
 #pragma once
 
 #include <cstdint>
@@ -21,7 +21,7 @@ struct TlsFiles {
   std::string key;
 
   bool is_configured() const { return !authorities.empty() || !certificate.empty() || !key.empty(); }
-  // An error message if only some of them are set; otherwise empty.
+  // Returns an error message if only some of the files are set, otherwise an empty string.
   std::string check() const;
 };
 
@@ -30,48 +30,48 @@ enum class DiscoveryBackend : std::uint8_t { classic_config, dns, k8s };
 // How a new node without listed seeds finds them.
 struct DiscoverySettings {
   DiscoveryBackend backend = DiscoveryBackend::classic_config;
-  std::string dns_hostname;         // its addresses are the seeds
+  std::string dns_hostname;  // the addresses of this name are the seeds
   std::string seed_node;            // k8s: the first seed; empty: the pod with the first ordinal
-  std::uint32_t ordinal_start = 0;  // k8s
+  std::uint32_t ordinal_start = 0;  // k8s: the ordinal of the first pod
 };
 
 struct ClusterSettings {
   bool forces_boot = false;  // RABBITMQ_FORCE_BOOT: every start is treated as if it followed force_boot
   std::uint16_t port = 0;    // 0: the AMQP port + 20000
   bool port_given = false;
-  std::string listen_address;         // of the port
+  std::string listen_address;  // the address of the cluster port
   std::string secret_file;            // empty: .warren_secret in the home directory, or in the data directory
-  std::vector<Secret> given_secrets;  // by a variable, in place of that file; empty: none
+  std::vector<Secret> given_secrets;  // secrets from an environment variable, which replace that file
   broker::NodeKind kind = broker::NodeKind::disc;
   // Nodes that a new node joins: "name", "name:port" or "host:port".
   std::vector<std::string> seeds;
   DiscoverySettings discovery;
   std::uint32_t target_size = 1;  // nodes that a health check expects to run
-  bool name_given = false;  // cluster_name was set: new nodes on one host with the same cluster name form a cluster
+  bool name_given = false;  // cluster_name was set, so new nodes on one host with the same name form a cluster
   std::int64_t heartbeat_ms = 100;
   std::int64_t down_after_ms = 600;
-  std::int64_t publish_timeout_ms = 0;  // 0: as long as `ended_after_s`
+  std::int64_t publish_timeout_ms = 0;  // 0 uses `ended_after_s`
   std::int64_t ended_after_s = 60;
   std::int64_t member_wait_ms = broker::timeouts::kDefaultMemberWait_ms;
   cluster::NetsplitHandling partition;
-  std::string partition_alias;  // the name of another mode of RabbitMQ that was read as `auto`; empty: none
-  std::string zone;             // empty: none
+  std::string partition_alias;  // the RabbitMQ partition mode that was read as `auto`, if any
+  std::string zone;  // empty if not set
   cluster::PlacementSettings placement;
-  TlsFiles tls;              // between nodes
-  bool is_encrypted = true;  // without certificates
+  TlsFiles tls;  // for connections between nodes
+  bool is_encrypted = true;  // encrypt connections between nodes even without certificates
 
   // How long clients wait for a queue that cannot serve yet.
   std::int64_t wait_limit_ms() const { return publish_timeout_ms != 0 ? publish_timeout_ms : ended_after_s * 1000; }
 };
 
-// By its name in rabbitmq.conf.
+// Returns the discovery backend's name in rabbitmq.conf.
 std::string_view backend_text(DiscoveryBackend backend);
 // Says why this node cannot find its seeds with the backend k8s, and what to do.
 std::string no_ordinal_text(std::string_view node);
-// Returns an error message, or an empty text. Adds a notice for each setting of the discovery that has no effect.
+// Returns an error message, or an empty string. Adds a notice for each discovery setting that has no effect.
 std::string check_discovery(const ClusterSettings& settings, std::string_view node, std::vector<std::string>& notices);
 
-// Returns an error message, or an empty text.
+// Returns an error message, or an empty string.
 std::string check_placement(const cluster::PlacementSettings& settings);
 
 // The default cluster port for an AMQP port.

@@ -25,9 +25,9 @@ struct ConfigFile {
 };
 
 // Applies the settings of all files. A later line takes precedence over an earlier one for the same setting. `source`
-// has the files that lines include, and the variables that they name. Settings without effect add a line to
-// Settings::notices, also if there is an error. The error has a line for each invalid line, with its file, its number
-// and the reason.
+// provides the files that lines include, and the variables that they name. Settings without effect add a line to
+// Settings::notices, even if there is an error. The error lists each invalid line, with its file, line number and
+// reason.
 Result<Done, std::string> apply_config(const std::vector<ConfigFile>& files, Settings& settings,
                                        const SettingsSource& source = {});
 

@@ -19,7 +19,7 @@ Result<Environment, std::string> read_environment(const SettingsSource& source, 
 Result<std::vector<ConfigFile>, std::string> read_config_files(const SettingsSource& source, Environment& environment,
                                                                Settings& settings);
 
-// Adds a notice for each enabled plugin whose features Warren does not have.
+// Adds a notice for each enabled plugin that Warren does not support.
 void check_plugins(const SettingsSource& source, Environment& environment, Settings& settings);
 
 }  // namespace warren::server

@@ -1,6 +1,6 @@
-// The variables that protect a node: its first user, its cluster secret, TLS and logins. Such a variable takes effect
-// or stops the start, because a notice in the log would leave the node open while its operator believes otherwise.
-// The exception is Bitnami's names for the first user, which may describe another user (bitnami.hpp).
+// The variables that protect a node: its first user, its cluster secret, TLS and authentication. Such a variable takes
+// effect or stops the start, because a notice in the log would leave the node open while its operator believes
+// otherwise. The exception is Bitnami's names for the first user, which may describe another user (bitnami.hpp).
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace warren::server {
 
-// Both return an error message, or an empty text. Requires: the configuration files have been applied.
+// Both return an error message, or an empty string. Requires: the configuration files have been applied.
 std::string apply_credentials(Environment& environment, Settings& settings);
 // Finds variables and arguments that ask for a protection which the node would not have.
 std::string check_protection(Environment& environment, const Settings& settings);

@@ -28,27 +28,26 @@ class Environment {
   Result<Done, std::string> read_file(std::string_view text, std::string_view file_name,
                                       std::vector<std::string>& notices);
 
-  // Returns an empty text if the variable is not set.
+  // Returns an empty string if the variable is not set.
   std::string value(std::string_view name);
-  // Returns the value, or else the content of the file that the variable with the suffix _FILE names, as Docker's
-  // secrets need it. Returns an error message if the value is not known: both are set, or that file is empty or cannot
-  // be read.
+  // Returns the variable's value, or the content of the file named by NAME_FILE, as used for Docker secrets. Returns an
+  // error message if both are set, or if that file is empty or unreadable.
   Result<Secret, std::string> secret(std::string_view name);
-  // Whether the variable was asked for, also by a setting that refers to it.
+  // Whether the variable has been read, directly or by a setting that refers to it.
   bool is_used(std::string_view name) const;
-  // As std::getenv with the full name of any variable, but also for those of the file. The result is valid until the
-  // next read_file().
+  // Like getenv() for any variable's full name, but also finds the variables from the file. The result is valid until
+  // the next read_file().
   const char* find(const std::string& full_name);
   // Returns the files and the process environment, without rabbitmq-env.conf. Reading them marks nothing as used.
   const SettingsSource& source() const { return source_; }
 
-  // Sets what configuration files may change. The node's name is changed only if the operator has not given it. Returns
-  // an error message, or an empty text.
+  // Applies the variables that configuration files may override. Changes the node's name only if the operator has not
+  // given one. Returns an error message, or an empty string.
   std::string apply_defaults(Settings& settings);
-  // Sets what takes precedence over configuration files.
+  // Applies the variables that take precedence over configuration files.
   std::string apply_overrides(Settings& settings);
 
-  // Adds a notice for each variable that is set, but was not asked for.
+  // Adds a notice for each variable that is set but was never read.
   void report_unused(std::vector<std::string>& notices) const;
 
  private:
@@ -60,7 +59,7 @@ class Environment {
   };
 
   SettingsSource source_;
-  std::map<std::string, FileVariable> from_file_;  // by the name as it is written
+  std::map<std::string, FileVariable> from_file_;  // keyed by the name as written in the file
   std::set<std::string> used_;                     // full names
 };
 

@@ -1,4 +1,4 @@
-// Settings of the external backends for logins (docs/guides/logins.md). Their order is in access::LoginRules.
+// Settings of the external authentication backends (docs/guides/logins.md). Their order is in access::LoginRules.
 #pragma once
 
 #include <cstddef>
@@ -25,7 +25,7 @@ struct Settings;
 inline constexpr Instant kBackendTimeout_ms = 15'000;
 
 struct BackendTlsSettings {
-  shovel::TlsOptions options = {};  // without a server name, the certificate must have the host
+  shovel::TlsOptions options = {};  // without a server name, the certificate must match the host
   bool checks_host = true;
 };
 
@@ -37,10 +37,10 @@ struct OauthSettings {
   auth::ProviderMetadata provider = {};
   std::string discovery_path = ".well-known/openid-configuration";
   std::map<std::string, std::string> discovery_fields = {};
-  std::vector<std::string> accepted_issuers = {};  // beside the discovered one
+  std::vector<std::string> accepted_issuers = {};  // accepted in addition to the discovered issuer
   BackendTlsSettings tls = {};
 
-  // Returns where a provider of this URL has its metadata; empty if that is empty.
+  // Returns the metadata URL of the provider `issuer`, or an empty string if `issuer` is empty.
   std::string metadata_url(std::string_view issuer) const;
 };
 
@@ -50,7 +50,7 @@ struct SignOnSettings {
   bool hides_password_form = true;
   auth::SignOnClient client = {};
   std::string provider_url = {};  // empty: auth_oauth2.issuer
-  std::string metadata_url = {};  // empty: it follows from that
+  std::string metadata_url = {};  // if empty, derived from provider_url
 };
 
 // auth_http.*
@@ -67,18 +67,18 @@ struct LdapSettings {
   auth::LdapRules rules = {};
   std::vector<std::string> servers = {};
   std::uint16_t port = 389;
-  bool uses_tls = false;  // from the first byte
+  bool uses_tls = false;  // TLS from the first byte, as opposed to StartTLS
   bool uses_starttls = false;
-  Instant timeout_ms = kBackendTimeout_ms;  // of one request, for all servers together
+  Instant timeout_ms = kBackendTimeout_ms;  // for one request, across all servers
   Instant idle_timeout_ms = 300'000;
   std::size_t connections_max = 64;
   BackendTlsSettings tls = {};
 };
 
 struct LoginSettings {
-  // As the configuration has it, before complete_logins() has resolved the backend `cache`.
+  // An entry of the chain as configured, before complete_logins() resolves the `cache` backend.
   struct NamedEntry {
-    std::string authn = {};  // without the prefix "rabbit_auth_backend_"; empty: the same as the other one
+    std::string authn = {};  // without the prefix "rabbit_auth_backend_"; if empty, the same as the other field
     std::string authz = {};
   };
   struct NumberedAlias {
@@ -97,7 +97,7 @@ struct LoginSettings {
   auth::CacheRules cache = {};
 };
 
-// Sets the chain of backends, and checks that each has what it needs. Returns an error message, or an empty text.
+// Sets the chain of backends, and checks that each has what it needs. Returns an error message, or an empty string.
 std::string complete_logins(Settings& settings);
 
 }  // namespace warren::server

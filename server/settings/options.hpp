@@ -16,7 +16,7 @@ struct Settings;
 
 struct OptionRow {
   std::string_view name;
-  std::string_view value;  // describes it, as in the help text
+  std::string_view value;  // describes the option's value in the help text
   std::string_view description;
   // For an invalid value, reports the valid ones and returns false.
   bool (*parse)(const ValueText& value, Settings& settings);

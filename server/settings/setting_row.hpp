@@ -15,8 +15,8 @@ namespace warren::server {
 struct Settings;
 
 struct SettingValue : ValueText {
-  std::string_view item = {};    // what the name has in place of the row's placeholder: "bob" in "loopback_users.bob"
-  bool first = true;             // no item before it in the same list: the item replaces the default list
+  std::string_view item = {};  // the text that replaces the row's placeholder: "bob" in "loopback_users.bob"
+  bool first = true;  // this is the list's first item, so it replaces the default list
   std::string* fault = nullptr;  // receives the whole error for a value that is too long to quote; may be null
 };
 
@@ -28,7 +28,7 @@ struct SettingRow {
   // The type of the value, for the help text: "integer", "bytes", ... It follows "must be" in the error message if
   // `parse` does not report the valid values itself.
   std::string_view kind;
-  // For the help text; empty: an old name of another setting. If the setting is not applied: the reason.
+  // The help text; empty for an old name of another setting. For a setting that is not applied, the reason.
   std::string_view description;
   // Sets members of Settings. Returns false for an invalid value. Null if the setting is not applied.
   bool (*parse)(const SettingValue& value, Settings& settings);
@@ -39,7 +39,7 @@ struct SettingRow {
 struct SettingGroup {
   std::string_view prefix;
   std::span<const SettingRow> rows;
-  bool documented = true;  // false: the rows are those of another group
+  bool documented = true;  // false if the rows repeat those of another group
 };
 
 // All settings, in the order of the documentation.
@@ -51,7 +51,7 @@ struct FoundSetting {
 };
 std::optional<FoundSetting> find_setting(std::string_view name);
 
-// The most similar name of a setting that Warren has; empty if none is similar.
+// Returns the most similar known setting name, or an empty string if none is similar.
 std::string similar_setting(std::string_view name);
 
 }  // namespace warren::server

@@ -29,34 +29,35 @@ namespace warren::server {
 struct Settings {
   std::string name = "warren@localhost";
   bool name_given = false;  // otherwise the node keeps the name stored with its data
-  // The name that version 0.4.0 has derived from the same variables; empty: the same. It stays if data has it.
+  // The name that version 0.4.0 derived from the same variables, if it differs. A node whose data uses it keeps it.
   std::string former_name;
   std::string data_dir = "./var";
-  std::string data_base_dir;  // RABBITMQ_MNESIA_BASE: has a data directory for each name of a node; empty: not set
+  std::string data_base_dir;  // RABBITMQ_MNESIA_BASE, which contains one data directory per node name; may be empty
   std::string listen_address = "::";
   std::uint16_t amqp_port = 5672;
   std::uint16_t shards = 0;        // 0: chosen by the number of CPU cores and the memory watermark
-  int poll_time_us = 60;           // for which a shard waits for the next event without sleeping
+  int poll_time_us = 60;  // how long a shard polls for the next event before it sleeps
   bool has_shard_affinity = true;  // sessions move to the shards of their queues
   bool port_auto = false;          // if a port is taken, use a free one
   std::string config_file;
   std::string
-      pid_file;  // RABBITMQ_PID_FILE, or beside the data in data_base_dir; empty: only that of the run directory
+      pid_file;  // RABBITMQ_PID_FILE, or a file in data_base_dir; if empty, only the run directory has a pid file
   bool checks_config = false;    // only checks the configuration
   std::string definitions_file;  // load_definitions: a file or a directory
   bool skips_unchanged_definitions = false;
-  std::uint64_t memory_total_bytes = 0;  // zero: that of the host
+  std::uint64_t memory_total_bytes = 0;  // 0 uses the host's total memory
   double memory_watermark_relative = 0.6;
   std::uint64_t memory_watermark_bytes = 0;
   bool memory_watermark_absolute = false;  // use the bytes, not the relative value
   std::uint64_t disk_free_limit_bytes = 50'000'000;
   double disk_free_limit_relative = 0;          // relative to the host's memory; zero: use the bytes
   std::uint64_t hot_messages_bytes = 32 << 20;  // ready messages kept in memory
-  std::uint64_t catch_up_max_bytes_per_s = 0;   // catch-up of mirrors; zero: unlimited
-  std::int64_t scrub_interval_ms = 86'400'000;  // between two passes over the stored messages; zero: none
-  std::uint64_t scrub_bytes_per_s = 4 << 20;    // of all shards together; not zero
+  std::uint64_t catch_up_max_bytes_per_s = 0;  // the rate limit for mirror catch-up; 0 for none
+  // The time between passes over the stored messages; 0 disables scrubbing.
+  std::int64_t scrub_interval_ms = 86'400'000;
+  std::uint64_t scrub_bytes_per_s = 4 << 20;  // for all shards together; never 0
   bool compact = false;                         // shrink the store at start
-  std::set<QueueId> suspended_queues;           // serve no clients, and change nothing by themselves
+  std::set<QueueId> suspended_queues;  // these queues serve no clients, and change nothing by themselves
   AmqpListenerSettings amqp;
   shovel::TlsOptions link_tls;  // amqp_client.ssl_options: the defaults of shovels, federation and migrations
   HttpListenerSettings management;
@@ -64,7 +65,7 @@ struct Settings {
   MetricsSettings metrics;
   RegistryListenerSettings registry_listeners;
   registry::Settings registry;
-  bool keeps_history = true;  // of counters, for rates in the HTTP API
+  bool keeps_history = true;  // keep the history of counters, for rates in the HTTP API
   LogSettings log;
   BackupSettings backups;
   ClusterSettings cluster;
@@ -73,7 +74,7 @@ struct Settings {
   LoginSettings logins;
   broker::FirstUser first_user;
   manage::AdminRules admin_rules;
-  bool has_slow_password_hashes = false;  // every hash that this node stores is made a slow one
+  bool has_slow_password_hashes = false;  // every password hash that this node stores is converted to a slow hash
   std::vector<std::string> notices;       // for the operator: settings without effect
   // The settings that were given, by name. Values may be secrets, so only their hashes are kept.
   std::map<std::string, std::size_t> value_hashes;

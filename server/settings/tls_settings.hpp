@@ -16,13 +16,13 @@ struct TlsSettings {
   std::string ca_file;                     // cacertfile: PEM, issuers of client certificates
   bool verify_peer = false;                // verify: ask clients for a certificate, and reject an invalid one
   bool requires_peer_certificate = false;  // fail_if_no_peer_cert
-  int depth = 10;                          // issuers between a client's certificate and a trusted one
+  int depth = 10;  // the maximum number of issuers between a client's certificate and a trusted one
   std::vector<std::string> versions = {"tlsv1.3", "tlsv1.2"};
   std::vector<std::string> ciphers;  // OpenSSL names; empty: OpenSSL's default
   bool honor_cipher_order = true;
   std::string dh_file;
   bool sends_session_tickets = false;  // session_tickets, of TLS 1.3
-  bool offers_http2 = false;           // by ALPN; not a setting
+  bool offers_http2 = false;  // offer HTTP/2 through ALPN; not a setting
 
   bool operator==(const TlsSettings&) const = default;
 };

@@ -24,13 +24,13 @@ struct ValueText {
     if (expected != nullptr) expected->append(more);
     return false;
   }
-  // Requires: `expected` is not null, and a parser has failed.
+  // Returns the error message for the setting `name`. Requires: `expected` is not null, and a parser has failed.
   std::string error(std::string_view name) const {
     return std::string(name).append(" must be ").append(*expected).append(", but is '").append(text).append("'");
   }
 
   std::string_view text;
-  std::string* expected;  // may be null
+  std::string* expected;  // receives the description of the valid values; may be null
 };
 
 }  // namespace warren::server

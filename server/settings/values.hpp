@@ -1,5 +1,5 @@
-// Values of settings as text. Every function that parses returns false for an invalid value, reports which values it
-// accepts, and leaves `out` unchanged. An error message therefore states the same range that was checked.
+// Parsers for setting values. For an invalid value, each returns false, reports which values it accepts, and leaves
+// `out` unchanged. An error message therefore states the same range that was checked.
 #pragma once
 
 #include <fmt/core.h>
@@ -22,7 +22,7 @@
 
 namespace warren::server {
 
-// Stands for "never" as a timeout in milliseconds, and can be added to a time.
+// Stands for "never" as a timeout in milliseconds. It can be added to a time without overflow.
 inline constexpr std::int64_t kForever_ms = std::numeric_limits<std::int64_t>::max() / 4;
 inline constexpr std::uint64_t kSizeBytesMax = std::numeric_limits<std::int64_t>::max();
 
@@ -77,23 +77,24 @@ bool parse_choice(const ValueText& value, const std::pair<std::string_view, Choi
 bool is_not_empty(const ValueText& value);
 
 bool parse_flag(const ValueText& value, bool& out);         // true or false
-bool parse_text(const ValueText& value, std::string& out);  // not empty
+bool parse_text(const ValueText& value, std::string& out);  // accepts any non-empty string
 bool parse_text(const ValueText& value, Secret& out);
-// A regular expression for names.
+// Parses a regular expression for names.
 bool parse_pattern(const ValueText& value, std::string& out);
-// A timeout in milliseconds, or the word `never`.
+// Parses a timeout in milliseconds. The word given in `never` yields `never_ms`.
 bool parse_timeout(const ValueText& value, std::string_view never, std::int64_t never_ms, std::int64_t& out);
 bool parse_port(const ValueText& value, std::uint16_t& out, std::uint16_t most = 65535);
-// Bytes, or a number with a unit: "k", "kB", "MB", "GB", ... are powers of 1000, "Ki", "KiB", "MiB", ... of 1024.
+// Parses a number of bytes, or a number with a unit: "k", "kB", "MB", "GB", ... are powers of 1000, "Ki", "KiB", "MiB",
+// ... of 1024.
 bool parse_bytes(const ValueText& value, std::uint64_t& out, std::uint64_t least = 0,
                  std::uint64_t most = kSizeBytesMax);
-// An IP address, in brackets or not.
+// Parses an IP address, with or without brackets.
 bool parse_address(const ValueText& value, std::string& out);
-// "5672" or "127.0.0.1:5672"; the part after the last colon is the port.
+// Parses "5672" or "127.0.0.1:5672"; the part after the last colon is the port.
 bool parse_listener(const ValueText& value, ListenerSettings& out);
 // Checks the name of a seed node.
 bool is_seed_node(const ValueText& value);
-// RabbitMQ's levels "alert" and "emergency" are read as critical.
+// Parses a log level. RabbitMQ's levels "alert" and "emergency" are read as critical.
 bool parse_log_level(const ValueText& value, LogLevel& out);
 
 }  // namespace warren::server

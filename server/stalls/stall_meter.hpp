@@ -1,7 +1,7 @@
-// Decides whether the thread of a shard has stood still, and why. No I/O.
+// Detects when a shard's thread has stalled, and why. No I/O.
 //
-// A second thread takes samples of a shard that makes no progress. Each sample explains at most one period. Time that
-// no sample explains counts as not scheduled: a pause of the process stops the sampling thread too.
+// A second thread samples a shard that makes no progress. Each sample explains at most one period. Time that no sample
+// explains counts as not scheduled, because a pause of the process stops the sampling thread too.
 #pragma once
 
 #include <cstdint>
@@ -18,24 +18,24 @@ namespace warren::server {
 struct ThreadSample {
   enum class State : std::uint8_t { runnable, waits_for_file, waits_for_thread };
 
-  Instant progress_at = 0;  // its last progress, which identifies the stall
+  Instant progress_at = 0;  // the time of the thread's last progress, which identifies the stall
   State state = State::runnable;
-  Instant cpu_ms = 0;  // the CPU time that it has used in the last period
+  Instant cpu_ms = 0;  // the CPU time that the thread used in the last period
 };
 
 // Counts the stalls of all shards of a node.
 class StallMeter {
  public:
   static constexpr Instant kStall_ms = 250;
-  static constexpr Instant kPeriod_ms = 50;           // between two samples
+  static constexpr Instant kPeriod_ms = 50;  // the time between two samples
   static constexpr Instant kRemembered_ms = 300'000;  // see manage::StallCounts::last_long
 
   explicit StallMeter(ShardIndex shards) : explained_(shards) {}
 
-  // The shard has made no progress for at least one period.
+  // Records a sample of a shard that has made no progress for at least one period.
   void on_sample(ShardIndex shard, const ThreadSample& sample);
-  // The shard has made its first progress since `progress_at`. Returns the line for the log. Requires: that is at least
-  // kStall_ms ago.
+  // Records a stall that began at `progress_at` and has just ended. Returns the log line. Requires: it lasted at least
+  // kStall_ms.
   LogLine on_stall(ShardIndex shard, Instant progress_at, Instant now);
   manage::StallCounts counts(Instant now) const;
 
@@ -45,7 +45,7 @@ class StallMeter {
     manage::StallTimes times = {};
   };
 
-  // Forgets the samples of an earlier stall.
+  // Returns the explained times of the stall that began at `progress_at`, discarding samples of an earlier stall.
   manage::StallTimes& explained_since(ShardIndex shard, Instant progress_at);
 
   std::vector<Explained> explained_;  // by shard

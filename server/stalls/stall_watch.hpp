@@ -26,7 +26,7 @@ class StallWatch {
   // Watches the calling thread until leave(). Requires: it runs `context` in between, and never afterwards.
   void enter(ShardIndex shard, boost::asio::io_context& context, DiskCalls& calls);
   void leave(ShardIndex shard);
-  // The shard has finished a piece of work. Logs a stall if the one before is long ago.
+  // Called when the shard finishes a piece of work. Logs a stall if the previous call was long ago.
   void on_progress(ShardIndex shard, Instant now) {
     const Instant before = shards_[shard].progress_at.load(std::memory_order_relaxed);
     if (now <= before) return;
@@ -38,8 +38,8 @@ class StallWatch {
  private:
   struct Watched {
     std::atomic<Instant> progress_at = kNever;
-    std::atomic<bool> is_woken = false;          // and has not responded yet
-    boost::asio::io_context* context = nullptr;  // null: its thread does not run
+    std::atomic<bool> is_woken = false;  // the shard was woken and has not responded yet
+    boost::asio::io_context* context = nullptr;  // null while the shard's thread is not running
     DiskCalls* calls = nullptr;
     pid_t thread_id = 0;
     clockid_t cpu_clock = 0;
@@ -52,7 +52,7 @@ class StallWatch {
   void check(ShardIndex shard);
   void report(ShardIndex shard, Instant progress_at, Instant now);
 
-  mutable std::mutex mutex_;  // for all that is not atomic
+  mutable std::mutex mutex_;  // guards all non-atomic members
   std::condition_variable wake_;
   std::vector<Watched> shards_;
   StallMeter meter_;

@@ -1,4 +1,4 @@
-// Finds work that nobody has priced: compares the CPU time of a shard's step with the units that it has charged.
+// Finds work that is not charged to a budget, by comparing the CPU time of a shard's step with the units it charged.
 #pragma once
 
 #include <chrono>
@@ -27,7 +27,7 @@ class WorkAudit {
   void end() const;
 
   static const bool is_enabled_;
-  const char* input_type_ = "";  // mangled
+  const char* input_type_ = "";  // the mangled type name of the input
   std::chrono::nanoseconds cpu_time_{};
   std::int64_t units_ = 0;
 };

@@ -20,7 +20,7 @@ namespace warren::server {
 // Output for one system call.
 class WriteBuffers {
  public:
-  // Leaves out the first bytes, because earlier calls have sent them.
+  // Skips the first `sent` bytes, which earlier calls have sent.
   explicit WriteBuffers(std::size_t sent = 0) : skip_(sent) {}
 
   // Requires: !full().
@@ -45,24 +45,24 @@ class WriteBuffers {
   std::size_t skip_;
 };
 
-// Returns an IPv4 address of a dual-stack socket as such.
+// Converts an IPv4-mapped IPv6 endpoint, as a dual-stack socket reports it, to plain IPv4.
 boost::asio::ip::tcp::endpoint without_mapping(const boost::asio::ip::tcp::endpoint& endpoint);
 
-// Returns a socket of the context, which is not open after an error. Takes the descriptor, which may be -1.
+// Wraps the descriptor, which may be -1, in a socket that owns it. After an error, the socket is not open.
 boost::asio::ip::tcp::socket adopt_socket(boost::asio::io_context& context, int descriptor);
 
-// Never blocks: a call that would have to wait sets would_block. Adds nothing to a socket in plain text but a test for
-// null.
+// Never blocks: a call that would have to wait sets would_block. For plain text, the only overhead is a null check.
 class ByteStream {
  public:
   using Error = boost::system::error_code;
   using Endpoint = boost::asio::ip::tcp::endpoint;
 
-  // In plain text.
+  // Creates a plain-text stream.
   explicit ByteStream(boost::asio::ip::tcp::socket socket);
-  // Over TLS, unless the context is null. The peer receives no output before both sides have verified each other.
+  // Creates a TLS stream, or a plain-text one if the context is null. The peer receives no output before both sides
+  // have verified each other.
   ByteStream(boost::asio::ip::tcp::socket socket, const TlsContext* context, TlsSide side);
-  // Over a TLS session of the same socket, or in plain text if it is null.
+  // Creates a stream over an existing TLS session of the same socket, or in plain text if `tls` is null.
   ByteStream(boost::asio::ip::tcp::socket socket, std::unique_ptr<TlsSession> tls);
 
   // If fewer bytes are read than the buffer holds, there are no more for now.
@@ -93,30 +93,31 @@ class ByteStream {
   // output.
   void discard_input();
   void close();
-  // Cancels all waits and gives up the socket, which the caller must close; -1: it is closed. Requires: plain text.
+  // Cancels all waits and returns the descriptor, which the caller must close, or -1 if the stream is closed. Requires:
+  // plain text.
   int release();
-  // Cancels all waits, and returns a stream of another context for the same connection. This one is closed afterwards,
-  // and after an error that one too.
+  // Cancels all waits, closes this stream, and returns one for the same connection on another context. After an error,
+  // the returned stream is closed too.
   ByteStream move_to(boost::asio::io_context& context);
   // Closes the connection within seconds if the peer's host has crashed.
   void detect_dead_peer();
   // Whether the peer has closed or reset the connection, even if its last input is still unread.
   bool has_hung_up();
 
-  // IPv4 addresses of a dual-stack socket are shown as such.
+  // Returns the peer's endpoint. IPv4-mapped addresses are converted to IPv4.
   Endpoint peer(Error& error) const;
   Endpoint local(Error& error) const;
   auto get_executor() { return socket_.get_executor(); }
 
-  // The TLS handshake is done.
+  // Whether the TLS handshake is done. Always true for plain text.
   bool is_ready() const { return !tls_ || tls_->is_ready(); }
-  // The TLS session, or null. It has the reason if TLS has failed.
+  // The TLS session, or null. If TLS has failed, the session stores the reason.
   const TlsSession* tls() const { return tls_.get(); }
-  // What follows is encrypted with this pre-shared key. Requires: plain text.
+  // Switches to TLS with this pre-shared key. Requires: the stream is in plain text.
   void start_tls(const Secret& key, TlsSide side) {
     tls_ = std::make_unique<TlsSession>(key, side, socket_.native_handle());
   }
-  // After TLS has failed: what follows is in plain text.
+  // Reverts to plain text after TLS has failed.
   void drop_tls() { tls_.reset(); }
 
  private:

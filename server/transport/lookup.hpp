@@ -1,8 +1,8 @@
-// Resolves host names on threads of their own. A name server that does not answer for seconds must not delay lookups of
-// other hosts, nor the end of the process.
+// Resolves host names on separate threads. A name server that does not answer for seconds must delay neither lookups of
+// other hosts nor the exit of the process.
 //
-// Each vhost has its own line of lookups, and so has the node. So the names of one vhost never delay those of another
-// one, or those of the node's peers.
+// Each vhost has its own lookup queue, and so does the node. One vhost's lookups therefore never delay another vhost's,
+// or those for the node's peers.
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
@@ -22,8 +22,8 @@ class Lookup : public std::enable_shared_from_this<Lookup> {
   // Called once by the executor, never after cancel().
   using LookupHandler = std::function<void(boost::system::error_code, const Results&)>;
 
-  // `vhost`: whose user has named the host; empty: the node needs it. Requires: the caller keeps the result, and
-  // calls cancel() before it drops that or the executor's context ends.
+  // Starts a lookup. `vhost`: the vhost whose user named the host; empty for the node's own lookups. Requires: the
+  // caller keeps the returned object, and calls cancel() before dropping it or before the executor's context ends.
   static std::shared_ptr<Lookup> start(boost::asio::any_io_executor executor, const std::string& host,
                                        std::uint16_t port, LookupHandler outcome, const std::string& vhost = {});
   void cancel();
@@ -37,7 +37,7 @@ class Lookup : public std::enable_shared_from_this<Lookup> {
   void on_resolved(boost::system::error_code error, Results results);
 
   std::mutex mutex_;
-  std::optional<boost::asio::any_io_executor> executor_;  // none: cancelled
+  std::optional<boost::asio::any_io_executor> executor_;  // nullopt once cancelled
   LookupHandler handler_;                                 // used only on the executor's thread
 };
 

@@ -14,7 +14,7 @@ namespace warren::server {
 
 class Networks {
  public:
-  // Each text is a network or a single address. The error names the invalid text.
+  // Each string is a network or a single address. The error names the invalid string.
   static Result<Networks, std::string> parse(const std::vector<std::string>& texts);
 
   // An empty list contains every address. IPv4 addresses must not be mapped to IPv6.

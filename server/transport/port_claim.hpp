@@ -20,7 +20,7 @@ class PortClaim {
   PortClaim& operator=(const PortClaim&) = delete;
   ~PortClaim() { release(); }
 
-  // False: another node has claimed the port. The previous claim ends.
+  // Claims the port, and releases the previous claim. Returns false if another node has claimed it.
   bool claim(std::uint16_t port) {
     if (port == port_) return true;
     release();

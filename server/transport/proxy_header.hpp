@@ -19,12 +19,12 @@ class ProxyHeader {
     boost::asio::ip::tcp::endpoint server;  // where the client connected to the proxy
   };
 
-  // Takes the next bytes of the connection. Returns how many belong to the header.
+  // Consumes the connection's next bytes. Returns how many of them belong to the header.
   std::size_t feed(std::string_view bytes);
 
   State state() const { return state_; }
-  // Requires: the header is complete. Nothing: the connection is the proxy's own, such as a health check, or its client
-  // has no address.
+  // Returns nullopt if the connection is the proxy's own, such as a health check, or its client has no address.
+  // Requires: the header is complete.
   const std::optional<Endpoints>& endpoints() const { return endpoints_; }
   // Why the header is invalid.
   const char* error() const { return error_; }
@@ -40,7 +40,7 @@ class ProxyHeader {
 
   State state_ = State::incomplete;
   std::string header_;             // without the extensions of version 2
-  std::size_t missing_bytes_ = 0;  // version 2: the rest, after the fixed part
+  std::size_t missing_bytes_ = 0;  // version 2: the bytes still expected after the fixed part
   std::optional<Endpoints> endpoints_;
   const char* error_ = "";
 };

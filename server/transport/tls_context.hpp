@@ -21,11 +21,11 @@ class TlsContext {
 
   // For connections between nodes. Both sides present a certificate and verify the other one. No session is resumed.
   static ReadResult read(const TlsFiles& files);
-  // For a server. Clients resume sessions with tickets, which cost the server no memory. `section` is the common part
-  // of the settings' names: "ssl_options".
+  // For a server. Clients resume sessions with tickets, which cost the server no memory. `section` is the prefix of the
+  // setting names, such as "ssl_options".
   static ReadResult read(const TlsSettings& settings, const std::string& section);
 
-  // For a connection to another broker, or to a backend for logins. `section`: where the options come from.
+  // For a connection to another broker, or to an authentication backend. `section`: where the options come from.
   static ReadResult read(const shovel::TlsOptions& options, const std::string& section);
 
   // For connections between nodes that have a pre-shared key. Thread-safe.

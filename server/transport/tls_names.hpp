@@ -17,7 +17,8 @@ std::string distinguished_name(const X509_NAME* name);
 // Returns the time at which the certificate expires.
 std::chrono::sys_seconds expiry_time(const X509* certificate);
 
-// Returns the user name that the certificate contains where the settings say; empty: it has none there.
+// Returns the user name from the certificate field that the settings select, or an empty string if the field is
+// missing.
 std::string certificate_user(const X509* certificate, const AmqpListenerSettings& settings);
 
 // Describes a connection after its handshake. The certificate is set if the client has sent one, which is then

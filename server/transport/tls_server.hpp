@@ -1,4 +1,4 @@
-// The TLS context of a server's listeners. Follows its files: a renewed certificate needs no restart.
+// The TLS context of a server's listeners. It watches its files, so a renewed certificate needs no restart.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -21,7 +21,7 @@ namespace warren::server {
 // A certificate that a server presents or trusts.
 struct CertificateInfo {
   std::string file;
-  std::string subject;  // "CN=server,O=company"
+  std::string subject;  // such as "CN=server,O=company"
   std::chrono::sys_seconds expires_at;
 };
 
@@ -29,27 +29,27 @@ struct CertificateInfo {
 // noted otherwise.
 class TlsServer : public std::enable_shared_from_this<TlsServer> {
  public:
-  // Reads the files, and reads them again when they have changed. `section` is the common part of the settings' names:
+  // Reads the files, and reads them again when they have changed. `section` is the prefix of the setting names, such as
   // "ssl_options". The error is a message for the operator that names the setting and its file.
   static Result<std::shared_ptr<TlsServer>, std::string> open(boost::asio::io_context& context,
                                                               const TlsSettings& settings, const std::string& section);
   // For connections between nodes, in both directions.
   static Result<std::shared_ptr<TlsServer>, std::string> open(boost::asio::io_context& context, const TlsFiles& files);
 
-  // For the next connection. Callable from any thread.
+  // Returns the context for new connections. Callable from any thread.
   std::shared_ptr<const TlsContext> context() const;
   // All certificates of certfile and cacertfile, as they are in use. Callable from any thread.
   std::vector<CertificateInfo> certificates() const;
-  // Their expiry times, for health checks and metrics of a listener that uses them. Callable from any thread.
+  // Returns the certificates' expiry times, for the health checks and metrics of `listener`. Callable from any thread.
   manage::ListenerCertificates expiries(manage::Listener listener) const;
 
   // Reads the files now. If they are invalid, logs the reason and keeps the previous context.
   void reload();
-  // Reloads files that have changed since they were loaded, but not since the previous call: several of them may be
-  // replaced one after another. A timer calls it.
+  // Called by a timer. Reloads changed files once they have been stable since the previous call, because several files
+  // may be replaced one after another.
   void check_files();
 
-  // Use open().
+  // Do not call directly; use open().
   TlsServer(boost::asio::io_context& context, TlsSettings settings, std::string section,
             std::function<TlsContext::ReadResult()> read);
 
@@ -68,7 +68,7 @@ class TlsServer : public std::enable_shared_from_this<TlsServer> {
   FileStates seen_files_;
   mutable std::mutex mutex_;  // guards the members below
   std::shared_ptr<const TlsContext> context_;
-  std::string reload_error_;  // of the last reload; empty: it succeeded
+  std::string reload_error_;  // the error of the last reload; empty if it succeeded
 };
 
 }  // namespace warren::server

@@ -19,8 +19,8 @@ namespace warren::server {
 
 enum class TlsSide : std::uint8_t { connecting, accepting };
 
-// Reading and writing first carry out the handshake. A peer that causes TLS messages but does not read them is not read
-// either. After a failure, the peer has been sent a TLS alert with the reason.
+// read() and write() first complete the handshake. If a peer triggers TLS messages but does not read them, its input is
+// not read either. On failure, the peer is sent a TLS alert with the reason.
 class TlsSession {
  public:
   using Error = boost::system::error_code;
@@ -31,7 +31,8 @@ class TlsSession {
   // With a pre-shared key in place of certificates.
   TlsSession(const Secret& key, TlsSide side, int socket);
 
-  // Before the handshake: the certificate must have this name or address. Returns false if it is invalid.
+  // Requires the server's certificate to match this name or address. Call it before the handshake. Returns false if the
+  // name is invalid.
   bool expect_server(const std::string& name);
   // Carries out the handshake alone, and leaves later input in the socket. Sets would_block until it is done.
   void shake_hands(Error& error);
@@ -41,21 +42,21 @@ class TlsSession {
   // same bytes.
   std::size_t write(std::span<const boost::asio::const_buffer> buffers, Error& error);
 
-  // The event of the socket after which the next read() or write() is worthwhile. Reading may need a writable socket.
+  // The socket event to wait for before the next read() or write(). Reading may need a writable socket.
   Wait read_waits_for() const { return read_waits_for_; }
   Wait write_waits_for() const { return write_waits_for_; }
-  // The next read() has a result, though the socket may have no input.
+  // Whether the next read() has a result even if the socket has no input.
   bool has_input() const { return has_input_; }
   // Tells the peer that no more output follows.
   void shut_down_output();
 
-  // The handshake is done: both certificates are verified, as far as this side can know.
+  // Whether the handshake is done: both certificates are verified, as far as this side can know.
   bool is_ready() const;
-  // Why TLS failed; empty: it has not.
+  // Why TLS failed; empty if it has not.
   const std::string& failure() const { return failure_; }
-  // TLS failed because the peer does not use it.
+  // Whether TLS failed because the peer does not use it.
   bool peer_is_plaintext() const { return peer_is_plaintext_; }
-  // For queries about the connection.
+  // The OpenSSL handle, for queries about the connection.
   const SSL* get() const { return tls_.get(); }
 
  private:
@@ -72,7 +73,7 @@ class TlsSession {
   Wait write_waits_for_ = Wait::wait_write;
   bool has_input_ = false;
   bool peer_is_plaintext_ = false;
-  Error error_;  // every further call sets it
+  Error error_;  // a permanent error, which every further call reports
   std::string failure_;
 };
 

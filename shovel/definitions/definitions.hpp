@@ -24,19 +24,20 @@ inline constexpr std::string_view kUpstreamSetComponent = "federation-upstream-s
 // Only `warrenctl migrate` sets these parameters. They are neither listed nor exported.
 inline constexpr std::string_view kMigrationComponent = "migration";
 
-// When a message leaves its source.
+// When a message is acknowledged at its source.
 enum class AckMode : std::uint8_t { on_confirm, on_publish, no_ack };
 
-// The part that all kinds of links have.
+// The settings that all kinds of links share.
 struct LinkSettings {
-  std::vector<Uri> sources = {};       // not empty; a local one has the user whose permissions apply
-  std::vector<Uri> destinations = {};  // likewise
+  std::vector<Uri> sources = {};  // never empty; a local URI names the user whose permissions apply
+  std::vector<Uri> destinations = {};  // like `sources`
   AckMode ack_mode = AckMode::on_confirm;
   std::uint16_t prefetch = 1000;      // 0: no limit
-  Instant reconnect_delay_ms = 5000;  // 0: a failure is final
+  Instant reconnect_delay_ms = 5000;  // 0 means that the link does not reconnect after a failure
 };
 
-// Has a queue, or an exchange and a key. At the destination, what is missing of the latter is the message's own.
+// One end of a shovel: a queue, or an exchange and a routing key. At the destination, a missing exchange or key is
+// taken from the message.
 struct ShovelEnd {
   std::optional<std::string> queue;
   amqp::Table queue_arguments;
@@ -50,7 +51,7 @@ struct ShovelDefinition : LinkSettings {
   ShovelEnd destination;
   amqp::Table consumer_arguments;
   std::string consumer_tag;
-  std::optional<std::int64_t> delete_after;  // messages
+  std::optional<std::int64_t> delete_after;  // the number of messages after which the shovel is deleted
   bool deletes_after_queue_length = false;
   std::optional<std::int64_t> delete_after_s;
   JsonMap properties;  // valid for overwrite_properties()
@@ -60,55 +61,56 @@ struct ShovelDefinition : LinkSettings {
 
 struct Upstream : LinkSettings {
   bool trusts_user_id = false;
-  std::string exchange;  // empty: the name of the federated one
+  std::string exchange;  // if empty, the name of the federated exchange
   std::int64_t max_hops = 1;
-  amqp::Table queue_arguments;  // of the queue that buffers for an exchange
-  bool keeps_queue = false;     // when the link is removed
-  std::string queue;            // empty: the name of the federated one
+  amqp::Table queue_arguments;  // the arguments of the queue that buffers an exchange's messages
+  bool keeps_queue = false;  // keep that queue when the link is removed
+  std::string queue;  // if empty, the name of the federated queue
   std::string consumer_tag;     // empty: the default
 };
 
 struct MigrationDefinition : LinkSettings {
   enum class Direction : std::uint8_t { finished, from, to };
 
-  Direction direction = Direction::finished;  // a finished one has no URIs, and only keeps the offsets of streams
-  std::string node;                           // runs it if it can
+  Direction direction = Direction::finished;  // a finished migration has no URIs, and only keeps stream offsets
+  std::string node;  // the preferred node to run the migration
   bool is_peer_warren = false;
-  bool may_impersonate = false;     // at the other broker
+  bool may_impersonate = false;  // the user may impersonate others at the other broker
   std::string queue_pattern;        // a valid regular expression; only queues whose names match it move
-  bool has_one_connection = false;  // because the other broker limits their number
+  bool has_one_connection = false;  // use a single connection, because the other broker limits connections
   bool is_finishing = false;        // the source has no clients, so its retry queues move too
 };
 
-// Returns the author of the parameters that this user sets. A link runs when no backend can vouch for an external user.
-// So that of an external administrator runs as the operator's, and that of another external user has no local rights.
+// Returns the author to record for parameters that this user sets. A link also runs when no backend can vouch for an
+// external user. An external administrator's link therefore runs as the operator, and other external users' links have
+// no local permissions.
 std::string author_for(const access::Principal& user, const broker::Catalog& catalog);
 
-// `author`: as in ParameterDefinition. Errors are texts for that user.
+// `author`: as in ParameterDefinition. Errors are messages for that user.
 Result<ShovelDefinition, std::string> read_shovel(const JsonValue& value, std::string_view author);
 Result<Upstream, std::string> read_upstream(const JsonValue& value, std::string_view vhost, std::string_view author);
 Result<MigrationDefinition, std::string> read_migration(const JsonValue& value, std::string_view vhost);
-// Returns the keys of an upstream, overridden by those of an entry of a set.
+// Returns an upstream's keys, overridden by those of an entry in an upstream set.
 JsonMap with_overrides(JsonMap upstream, const JsonMap& entry);
 
 // Whether users may set parameters of this component.
 inline bool is_link_component(std::string_view name) {
   return name == kShovelComponent || name == kUpstreamComponent || name == kUpstreamSetComponent;
 }
-// Whether its links have the permissions of a user who cannot extend them.
+// Whether the parameter's links run with the permissions of a user who cannot grant themselves more.
 bool has_restricted_author(const broker::ParameterDefinition& parameter, const broker::Catalog& catalog);
-// For a link of such a user. The private keys on a node may belong to other vhosts, so the link gets none. Nor does it
-// count as a local client. Returns an error text if a URI names a key; empty: none does.
+// Restricts a link with a restricted author. The link gets no private keys, which may belong to other vhosts, and does
+// not count as a local client. Returns an error message if a URI names a key, otherwise an empty string.
 std::string withhold_privileges(LinkSettings& link);
 
 // Returns the author of a federation policy that this user sets; empty for an administrator.
 std::string policy_author_for(const access::Principal& user, const broker::Catalog& catalog);
-// `user` has chosen what is federated from this upstream, by a policy or an upstream set. Unless that is an
-// administrator, the link reads from this cluster with that user's permissions, and is no local client.
+// `user` chose what is federated from this upstream, by a policy or an upstream set. Unless that is an administrator,
+// the link reads from this cluster with that user's permissions, and does not count as a local client.
 void restrict_sources(Upstream& upstream, std::string_view user, const broker::Catalog& catalog);
 
 // Checks the value, and its author's access to local vhosts, and gives the command an id from `random`. Returns an
-// error text; empty: none. Requires: is_link_component().
+// error message, or an empty string. Requires: is_link_component().
 std::string prepare_parameter(broker::SetParameter& command, const JsonValue& value, const broker::Catalog& catalog,
                               std::uint32_t random);
 

@@ -14,7 +14,7 @@
 
 namespace warren::shovel {
 
-// A key that is missing, null or invalid has its default. Errors never quote a value, which may be a password.
+// A key that is missing, null or invalid yields its default. Errors never quote a value, which may be a password.
 class KeyReader {
  public:
   // Requires: the value outlives the reader.
@@ -23,25 +23,25 @@ class KeyReader {
   // Returns `key`, or its older name if only that is present.
   std::string_view either(std::string_view key, std::string_view older);
   const JsonValue* find(std::string_view key);
-  // Has at most 255 bytes.
+  // Reads a string of at most 255 bytes.
   std::optional<std::string> name(std::string_view key);
-  // Is at least 0.
+  // Reads an integer from 0 to `most`.
   std::optional<std::int64_t> number(std::string_view key, std::int64_t most);
   bool flag(std::string_view key);
-  // Returns the index of the word. The first one is the default.
+  // Reads one of `words`, and returns its index. The first word is the default.
   std::size_t choice(std::string_view key, std::initializer_list<std::string_view> words);
   JsonMap object(std::string_view key);
   amqp::Table table(std::string_view key);
-  // The key is required.
+  // Reads the AMQP URIs of a required key.
   std::vector<Uri> uris(std::string_view key, std::string_view default_vhost);
 
-  // Only the first error counts.
+  // Records an error. Only the first one is kept.
   void fail(std::string error);
-  // Returns it; empty: none. A key that was not read is an error.
+  // Returns the first error, or an empty string. A key that was never read is an error.
   std::string finish();
 
  private:
-  const JsonMap* keys_;  // null: the value is no object
+  const JsonMap* keys_;  // null if the value is not an object
   std::set<std::string_view> known_;
   std::string error_;
 };

@@ -1,7 +1,6 @@
-// The queues in which messages have waited for earlier definitions of a shovel, whose source was another exchange or
-// key.
+// Drains the queues that collected messages for earlier definitions of a shovel, with another source exchange or key.
 //
-// A change of the source must lose none of these messages. So the link binds its present queue, and then each former
+// A change of the source must lose none of these messages. So the link binds its current queue, and then each former
 // queue goes through three steps: it is unbound, the link forwards its messages, and it is deleted. A message that
 // matches both bindings at the moment of the change is forwarded twice.
 //
@@ -26,21 +25,24 @@ namespace warren::shovel {
 // Makes its calls on the control channel of the source. The link consumes and forwards the messages itself.
 class FormerQueues {
  public:
-  // Gets the number of ready messages in all former queues.
+  // Receives the number of ready messages in all former queues.
   using OnUnbound = std::function<void(std::uint64_t)>;
 
   // `reconnect` closes the connections of the link, and opens new ones. Requires: the plan and the environment outlive
   // this.
   FormerQueues(const Plan& plan, Environment& environment, std::function<void()> reconnect);
 
-  // Begins each connection of the link. Requires: the client and the relay last as long as that connection.
+  // Called at the start of each connection of the link. Requires: the client and the relay last as long as that
+  // connection.
   void start(Client& source, const Relay& relay);
-  // Requires: the present queue is bound.
+  // Unbinds the former queues. Requires: the current queue is bound.
   void unbind(OnUnbound then);
-  // The queue that this connection must consume instead of the present one; null: none. Known after unbind().
+  // Returns the former queue that this connection must consume instead of the current one, or null. Valid after
+  // unbind().
   const std::string* to_forward() const { return forwarded_ == nullptr ? nullptr : &forwarded_->former.name; }
   void on_delivery();
-  // The connection to the source has failed. Returns whether a deletion was the cause; it is not repeated.
+  // Called when the connection to the source fails. Returns whether a deletion caused it; that deletion is not
+  // repeated.
   bool learn_from(const Failure& failure);
   // To be called in each step of the connection. Returns when it must be called again.
   Instant poll();
@@ -48,13 +50,13 @@ class FormerQueues {
  private:
   struct Entry {
     const FormerQueue& former;
-    bool is_done = false;   // it is gone, or left to the operator
-    bool is_stuck = false;  // it is passed over until a connection has reached the present queue
-    int deletions = 0;      // those that the source has refused
+    bool is_done = false;  // the queue is gone, or left to the operator
+    bool is_stuck = false;  // the queue is skipped until a connection has reached the current queue
+    int deletions = 0;  // the number of deletions that the source has refused
   };
 
   Instant now() const { return environment_.now.instant_ms; }
-  // Handles entries_ from `index` on. `ready`: the messages of the earlier ones.
+  // Unbinds entries_ from `index` on. `ready`: the number of ready messages in the earlier entries.
   void unbind_from(std::size_t index, std::uint64_t ready);
   void on_all_unbound(std::uint64_t ready);
   void on_unavailable(Entry& entry, const amqp::ChannelClose& error);
@@ -69,16 +71,16 @@ class FormerQueues {
   std::function<void()> reconnect_;
   std::vector<Entry> entries_;  // oldest first; never resized
 
-  // The rest is about the present connection.
+  // The remaining members describe the current connection.
   Client* source_ = nullptr;
   const Relay* relay_ = nullptr;
   OnUnbound on_unbound_;
-  Entry* forwarded_ = nullptr;  // the oldest one with ready messages
-  Instant active_at_ = 0;       // when it was last seen to make progress
+  Entry* forwarded_ = nullptr;  // the oldest entry with ready messages
+  Instant active_at_ = 0;  // when forwarding last made progress
   bool has_delivered_ = false;
-  Entry* deleting_ = nullptr;   // its queue.delete has no answer yet
-  std::deque<Entry*> emptied_;  // without ready messages; they are checked in turn, unless forwarded_ is set
-  Instant check_at_ = kNever;   // of forwarded_, or else of the first of emptied_
+  Entry* deleting_ = nullptr;  // the entry whose queue.delete awaits its reply
+  std::deque<Entry*> emptied_;  // entries without ready messages; checked in turn unless forwarded_ is set
+  Instant check_at_ = kNever;  // when to check forwarded_, or else the first of emptied_
 };
 
 }  // namespace warren::shovel

@@ -11,7 +11,7 @@ std::unique_ptr<Link> make_shovel_link(Plan plan, std::uint32_t number, Environm
 std::unique_ptr<Link> make_exchange_link(Plan plan, std::uint32_t number, Environment& environment);
 std::unique_ptr<Link> make_queue_link(Plan plan, std::uint32_t number, Environment& environment);
 std::unique_ptr<Link> make_migration_link(Plan plan, std::uint32_t number, Environment& environment);
-// Deletes the plan's own_queue, and stops. The plan is the last one of a link that is gone.
+// Returns a link that deletes the plan's own_queue and stops. `plan` is the last plan of a removed link.
 std::unique_ptr<Link> make_cleanup_link(Plan plan, std::uint32_t number, Environment& environment);
 
 // Whether an argument or a policy limits the number or size of the messages. The retention of a stream does not count.

@@ -1,4 +1,5 @@
-// The bindings that an upstream needs for those of a federated exchange, and the changes that it has not got yet.
+// Tracks the bindings that an upstream needs to mirror those of a federated exchange, and the changes not yet sent to
+// it.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +17,7 @@ namespace warren::shovel {
 class UpstreamBindings {
  public:
   struct Path {
-    amqp::Table downstream;  // its entry in x-bound-from, without "hops"
+    amqp::Table downstream;  // the downstream's entry in x-bound-from, without "hops"
     std::string upstream_cluster;
     std::string upstream_vhost;
     std::int64_t max_hops = 1;
@@ -36,11 +37,11 @@ class UpstreamBindings {
 
   // Reads new bindings within a budget of work. Returns false if there are more.
   bool update(const broker::Exchange& exchange);
-  // None: the upstream has been given all that was read.
+  // Returns the next change to send upstream, or nullopt if all changes read so far have been taken.
   std::optional<Change> take_change();
   // Returns the next binding that repeat() has asked for.
   std::optional<Change> take_repeated();
-  // Gives the upstream all bindings again.
+  // Schedules all bindings to be sent to the upstream again.
   void repeat() { next_repeated_.emplace(); }
   void stop_repeating() { next_repeated_.reset(); }
   std::size_t size() const { return counts_.size(); }
@@ -49,8 +50,8 @@ class UpstreamBindings {
   using Distinct = std::pair<std::string, std::string>;  // key and encoded arguments
   using Counts = std::map<Distinct, std::size_t>;
   struct Known {
-    std::uint64_t number = 0;  // of the binding in the catalog
-    Counts::iterator wanted;   // the end: it does not travel further
+    std::uint64_t number = 0;  // the binding's number in the catalog
+    Counts::iterator wanted;  // end() if the binding is not propagated further
   };
 
   Counts::iterator add(const broker::BindingDefinition& binding);
@@ -60,10 +61,10 @@ class UpstreamBindings {
   Path path_;
   VhostId vhost_;
   VhostShares& shares_;
-  std::size_t distinct_bytes_ = 0;  // of the entries of counts_ and to_unbind_
-  std::size_t shared_bytes_ = 0;    // as shares_ knows them
-  std::vector<Known> known_;        // ascending
-  Counts counts_;                   // of the known bindings; none is zero
+  std::size_t distinct_bytes_ = 0;  // the memory of the entries of counts_ and to_unbind_
+  std::size_t shared_bytes_ = 0;  // the bytes currently counted in shares_
+  std::vector<Known> known_;  // in ascending order of number
+  Counts counts_;  // how many known bindings need each upstream binding; never zero
   std::set<Distinct> to_bind_;
   std::set<Distinct> to_unbind_;
   std::optional<Distinct> next_repeated_;  // the entries of counts_ from this one on are still to be repeated

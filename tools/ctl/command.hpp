@@ -27,7 +27,7 @@ class CommandRun {
   std::optional<int> await_pid(const std::string& pid_file);
   int await_broker_of(std::int64_t process);
   int await_online_nodes();
-  // Repeats a check while it fails with this kind of error. `late`: the text after the timeout.
+  // Repeats a check while it fails with this kind of error. `late`: the message to print on timeout.
   int await_check(const char* check, std::string_view kind, std::string_view late);
   int await_in_sync_mirrors();
   int change_members();
@@ -47,7 +47,7 @@ class CommandRun {
   // Polls placement_status and shows the progress, until outcome(status) returns an exit code.
   int await_moves(const std::function<std::optional<int>(const JsonMap& status)>& outcome);
   void print_plan(const JsonMap& plan, const JsonList& shares);
-  // Returns the request that predicts the effect of this command; nullopt: there is none.
+  // Returns the request that previews this command's effect, or nullopt if there is none.
   std::optional<manage::OperationRequest> preview_request() const;
   int run_with_preview(const manage::OperationRequest& request);
   int check_port_connectivity();
@@ -61,7 +61,7 @@ class CommandRun {
   int backup();
   int restore_queues();
   int await_end(std::int64_t process);
-  // Runs the commands of command_diagnostics.cpp; nullopt: it is none of them.
+  // Runs the commands of command_diagnostics.cpp. Returns nullopt for any other command.
   std::optional<int> run_diagnostics();
   int print_from_status();
   int stream_log();
@@ -69,9 +69,9 @@ class CommandRun {
   int report();
   int eval();
 
-  // Replaces the error of a listing that some nodes did not answer with the other rows, and prints a warning.
+  // If some nodes did not answer a listing, prints a warning and replaces the error with the other nodes' rows.
   void accept_incomplete(manage::AdminResult& result);
-  // Prints the warnings of a result, and empties it if it has nothing else.
+  // Prints a result's warnings, and clears the result if it contains nothing else.
   void print_warnings(JsonValue& result);
   void print_banner();
   // Prints a progress line, unless --quiet is set.
@@ -87,13 +87,13 @@ class CommandRun {
   int print_error(std::string_view line, int code);
   int print_timeout() { return print_error(ConnectError{ConnectError::Kind::timed_out, {}}); }
 
-  // Another program reads the output, so only the result is printed.
+  // Whether another program reads the output, in which case only the result is printed.
   bool is_machine_readable() const {
     return invocation_.common.format == Format::json || invocation_.common.format == Format::csv;
   }
   bool is(std::string_view name) const { return invocation_.operation->name == name; }
   bool flag(std::string_view name) const { return flag_of(invocation_.arguments, name); }
-  // Timeout of the whole command; negative: none.
+  // The timeout of the whole command; negative if there is none.
   std::int64_t timeout_ms() const;
   std::int64_t remaining_ms() const;  // negative: no timeout
   bool is_timed_out() const { return timeout_ms() >= 0 && client_.now_ms() - started_ms_ >= timeout_ms(); }
@@ -102,7 +102,7 @@ class CommandRun {
   NodeClient& client_;
   const ToolEnvironment& environment_;
   std::int64_t started_ms_;
-  std::optional<std::int64_t> process_;  // pid of the node, where it is needed
+  std::optional<std::int64_t> process_;  // the node's pid, for commands that need it
 };
 
 }  // namespace warren::ctl

@@ -22,17 +22,17 @@ struct ParsedOption {
   }
 };
 
-// Returns nullopt if the word is not an option ("-" and "--" are none).
+// Returns nullopt if the word is not an option. "-" and "--" are not options.
 std::optional<ParsedOption> parse_option(std::string_view word);
 
 const std::vector<manage::Option>& common_options();
-// Whether the overview and the completion offer this common option. The help of a command has all.
+// Whether the overview and shell completion offer this common option. A command's own help lists all of them.
 bool is_shown_option(const manage::Option& option);
 
 // The option of the commands that take a virtual host. All others accept and ignore it.
 inline constexpr manage::Option kVhostOption{"vhost", 'p', "vhost", "the virtual host; default: '/'"};
 
-// Sets a common option. Returns an error text if its value is invalid.
+// Sets a common option. Returns an error message if its value is invalid.
 std::optional<std::string> set_common(const manage::Option& option, const std::string& value, CommonOptions& common);
 
 }  // namespace warren::ctl

@@ -13,7 +13,7 @@ namespace warren::ctl {
 using RunCommand = std::function<manage::AdminResult(const manage::OperationRequest&)>;
 
 // Returns the text of an Erlang term, or the error of a command. The error for an unknown expression lists the known
-// ones; it does not repeat the expression, which may have a password.
+// ones; it does not repeat the expression, which may contain a password.
 manage::AdminResult evaluate(std::string_view expression, const RunCommand& run_command);
 
 }  // namespace warren::ctl

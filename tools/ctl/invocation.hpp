@@ -17,16 +17,16 @@ enum class Format : std::uint8_t { table, pretty_table, json, csv, erlang };
 
 // Options that every command accepts.
 struct CommonOptions {
-  std::string node;    // empty: not named
-  std::string url;     // empty: the node is on this machine
-  std::string cookie;  // the cluster secret; empty: not given
+  std::string node;  // empty if no node was named
+  std::string url;  // empty for a node on this machine
+  std::string cookie;  // the cluster secret, if given
   std::optional<double> timeout_s;
   Format format = Format::table;
   bool quiet = false;  // no banner
   bool headers = true;
   bool has_long_names = false;  // node names with a full host name
   bool is_dry_run = false;      // only print what would be done
-  std::string file;             // for the output; empty: standard output
+  std::string file;  // the output file; empty for standard output
 };
 
 struct Invocation {
@@ -41,10 +41,10 @@ struct UsageError {
   int code = manage::kUsage;
 };
 
-// Reads a password from standard input; nullopt: there is none.
+// Reads a password from standard input. Returns nullopt if there is none.
 using PasswordReader = std::function<std::optional<std::string>()>;
 
-// Returns the command: the first word that is neither an option nor an option's value; empty: none.
+// Returns the command: the first word that is neither an option nor an option's value. Empty if there is none.
 std::string_view command_of(const std::vector<std::string>& words);
 
 // Parses the words after the program's name. Options may stand anywhere; "--" ends them. Requires: command_of(words) is

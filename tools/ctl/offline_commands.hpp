@@ -7,7 +7,7 @@
 
 namespace warren::ctl {
 
-// Returns the exit code; nullopt: the command needs a node, and nothing was done.
+// Returns the exit code, or nullopt without doing anything if the command needs a node.
 std::optional<int> run_offline(const Invocation& invocation, const ToolEnvironment& environment);
 
 }  // namespace warren::ctl

@@ -24,15 +24,15 @@ struct ToolEnvironment {
   PasswordReader read_password;
   std::function<std::unique_ptr<NodeClient>(const CommonOptions&)> open;
   std::function<std::unique_ptr<NodeClient>(const NodeUrl&)> open_url;
-  // As read_file_bytes(). Text goes through read_text().
+  // Works like read_file_bytes(). For text files, use read_text().
   std::function<FileContent(const std::string& path, std::size_t bytes_max)> read_file = {};
   // Replaces a file. Returns false if that fails.
   std::function<bool(const std::string& path, std::string_view text)> write_file = {};
   std::string plugins_file = {};  // see plugins.hpp
-  // Opens a TCP connection and closes it. Returns the error; empty: success.
+  // Opens a TCP connection and closes it. Returns the error, or an empty string on success.
   std::function<std::string(const std::string& host, std::uint16_t port, std::int64_t timeout_ms)> try_connection = {};
-  bool is_terminal = false;  // of `out`
-  // Shows what a long command waits for, until the next output. Null: there is no terminal.
+  bool is_terminal = false;  // whether `out` is a terminal
+  // Shows what a long command waits for, until the next output. Null if there is no terminal.
   std::function<void(std::string_view)> show_progress = {};
   // Returns the names of the nodes with a control socket on this machine.
   std::function<std::vector<std::string>()> local_nodes = {};

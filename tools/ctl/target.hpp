@@ -13,8 +13,8 @@ namespace warren::ctl {
 // "Stop it with 'warrenctl stop_app'". A password becomes a placeholder, because output is often shared.
 std::string with_target(std::string text, const CommonOptions& options);
 
-// The same for a result of doctor. The node has addressed its commands to itself, which an operator who uses --url may
-// be unable to reach, or whose name may belong to another cluster on the operator's machine.
+// Does the same for a doctor report. The node addresses its suggested commands to itself, but an operator who uses
+// --url may be unable to reach it, or its name may belong to another cluster on the operator's machine.
 void add_target(JsonMap& report, const CommonOptions& options);
 
 }  // namespace warren::ctl

@@ -8,13 +8,13 @@
 
 namespace warren::ctl {
 
-// "warrenctl [--node <node>] [--quiet] add_vhost <name>"
+// Returns a line such as "warrenctl [--node <node>] [--quiet] add_vhost <name>".
 std::string usage_line(std::string_view program, const manage::Operation& operation);
 
 // Returns the help of one command, and of the tool.
 std::string usage(std::string_view program, const manage::Operation& operation);
 std::string usage(std::string_view program);
-// Returns the commands of a subject with their purposes; empty: there is no such subject.
+// Returns a subject's commands with their purposes, or an empty string if there is no such subject.
 std::string subject_usage(std::string_view program, std::string_view name);
 
 // Returns the help of all commands in the format of man(7).

@@ -23,7 +23,7 @@ inline constexpr std::size_t kStampBytes = 16;
 inline constexpr int kStreamBits = 20;
 inline constexpr std::size_t kStreamsMax = std::size_t{1} << kStreamBits;
 
-// Requires: kStampBytes of memory, and a stream below kStreamsMax.
+// Requires: `to` has room for kStampBytes, and the stream number is below kStreamsMax.
 void write_stamp(char* to, const Stamp& stamp);
 Stamp read_stamp(const char* from);
 
@@ -49,8 +49,8 @@ class IntegrityChecker {
 
   const IntegrityCounts& counts() const { return counts_; }
 
-  // Returns how many of `due` messages of a stream are missing in these queues. Nullopt: the queues are unknown. Then
-  // every queue that got one message should have all, and at least one queue should have them.
+  // Returns how many of a stream's `due` messages are missing from these queues. If `queues` is nullopt (unknown),
+  // every queue that received one message should receive all, and at least one queue should receive them.
   std::uint64_t lost(std::uint32_t stream, std::uint64_t due, std::optional<std::span<const std::size_t>> queues) const;
 
  private:

@@ -25,15 +25,15 @@ enum class Mode : std::uint8_t {
 struct Plan {
   Mode mode = Mode::load;
 
-  std::vector<Address> addresses;          // connections take turns; at least one
-  std::vector<Address> publish_addresses;  // of publishers; at least one
+  std::vector<Address> addresses;  // connections are spread over these; at least one
+  std::vector<Address> publish_addresses;  // the addresses for publishers; at least one
   std::uint32_t frame_max = limits::kFrameBytesMaxDefault;
 
   std::size_t publishers = 1;
   std::size_t consumers = 1;
   std::size_t queues = 1;
   std::string prefix = "warren-perf";
-  std::string exchange;                // its type; empty: the default exchange
+  std::string exchange;  // the exchange type; empty for the default exchange
   std::size_t bindings = 0;            // 0: one per queue
   std::vector<std::string> bind_keys;  // instead of generated bindings
   std::vector<std::string> keys;       // instead of generated routing keys
@@ -49,20 +49,20 @@ struct Plan {
   bool has_message_ids = false;
   bool mandatory = false;
   std::uint64_t confirms = 0;  // publishes in flight per publisher; 0: no confirms
-  std::uint64_t rate = 0;      // messages per second, all publishers together; 0: as many as the broker takes
-  std::uint64_t backlog = 0;   // publishes not yet delivered; 0: any number
+  std::uint64_t rate = 0;  // messages per second for all publishers together; 0 for no limit
+  std::uint64_t backlog = 0;  // the limit on undelivered publishes; 0 for none
 
-  std::uint64_t ack_every = 0;  // 0: the broker expects no acks
+  std::uint64_t ack_every = 0;  // ack after this many deliveries; 0 for automatic acks
   std::uint16_t prefetch = 0;
   amqp::Table consumer_arguments;
   bool check = true;
   bool allow_loss = false;
 
-  std::uint64_t count = 0;  // messages; 0: duration_s ends the run
+  std::uint64_t count = 0;  // the number of messages; if 0, duration_s ends the run
   double duration_s = 5;
   double warmup_s = 1;
   double drain_s = 10;
-  std::size_t workers = 4;  // of churn
+  std::size_t workers = 4;  // the number of workers in the churn modes
   std::size_t idle_connections = 0;
   std::size_t declared_queues = 0;
   int pid = 0;

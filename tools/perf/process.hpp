@@ -10,7 +10,7 @@ struct ProcessUse {
   std::uint64_t resident_bytes = 0;
 };
 
-// All zero for pid 0 and for a process that cannot be read.
+// Returns a process's resource use; all zero for pid 0 and for a process that cannot be read.
 ProcessUse use_of(int pid);
 
 // CPU time of this process.

@@ -5,10 +5,10 @@
 
 namespace warren::manage {
 
-// The bindings of the source or destination that the path names.
+// Lists the bindings of the source or destination that the path names.
 RequestStep bindings_step(const ApiRequest& request, const AdminContext& context);
-// All bindings that the user may see, as JSON text: those to each queue by name, then those to exchanges. With the
-// parameter `sort` the result has rows. respond_bindings() takes both.
+// Lists all bindings that the user may see: first those to each queue, by queue name, then those to exchanges. The
+// result is JSON text, or rows if the parameter `sort` is given. respond_bindings() accepts both.
 RequestStep all_bindings_step(const ApiRequest& request, const AdminContext& context);
 HttpResponse respond_bindings(const ApiRequest& request, const AdminResult& result);
 

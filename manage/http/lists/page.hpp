@@ -1,4 +1,4 @@
-// The parameters of lists that are divided into pages.
+// The query parameters of paginated lists.
 #pragma once
 
 #include <cstddef>
@@ -12,14 +12,14 @@
 
 namespace warren::manage {
 
-// Empty if the query has no such parameter.
+// Returns a query parameter's value, or an empty string if it is absent.
 std::string parameter(const QueryParameters& query, std::string_view name);
 
-// The objects on a page if the parameter `page_size` is absent, and its highest value.
+// The default and the maximum of the parameter `page_size`.
 inline constexpr int kPageSizeDefault = 100;
 inline constexpr int kPageSizeMax = 500;
 
-// A page by its number, from 1, and its size.
+// A requested page: its 1-based number and its size.
 struct Page {
   std::size_t number = 1;
   std::size_t size = 0;
@@ -27,16 +27,16 @@ struct Page {
   // Reads the parameters `page` and `page_size`.
   static Result<Page, AdminError> read(const QueryParameters& query);
 
-  // The objects of the page among all that match.
+  // The page's index range within all matching objects.
   std::size_t begin() const { return (number - 1) * size; }
   std::size_t end() const { return number * size; }
-  // Returns an error if the page lies behind the last one.
+  // Returns an error if the page is past the last one.
   std::optional<AdminError> check(std::size_t matching) const;
-  // The numbers that describe the page in a response.
+  // Returns the pagination fields of the response.
   JsonMap numbers(std::size_t total, std::size_t matching) const;
 };
 
-// The parameters `name` and `use_regex`: names contain a text, or match a regular expression, without regard to case.
+// A case-insensitive filter from the parameters `name` and `use_regex`: a substring or a regular expression.
 class NameFilter {
  public:
   // Matches every name.

@@ -11,26 +11,26 @@
 
 namespace warren::manage {
 
-// Keeps only the names up to the end of the page.
+// Collects object names, keeping only those that sort before the end of the requested page.
 class PageSelection {
  public:
   using Key = std::pair<std::string, std::string>;  // the vhost, and the name
 
-  // Whether the query asks for a page, in an order that names alone decide.
+  // Whether the query asks for a page in an order that depends only on names.
   static bool applies(const QueryParameters& query);
   // The error describes an invalid parameter. Requires: applies(query).
   static Result<PageSelection, AdminError> read(const QueryParameters& query);
 
   // Call once for each object that the caller may see, in any order.
   void add(std::string_view vhost, std::string_view name);
-  // Returns the objects of the page in their order, or an error if the page lies behind the last one.
+  // Returns the page's objects in order, or an error if the page is past the last one.
   Result<std::vector<Key>, AdminError> take_keys();
   JsonMap numbers() const { return page_.numbers(total_, matching_); }
 
  private:
   using KeyView = std::pair<std::string_view, std::string_view>;
   struct Order {
-    bool is_by_name = false;  // otherwise by vhost first
+    bool is_by_name = false;  // if false, sorts by vhost first
     bool is_reverse = false;
 
     bool operator()(KeyView a, KeyView b) const;
@@ -39,7 +39,7 @@ class PageSelection {
   Page page_;
   NameFilter filter_;
   Order order_;
-  std::vector<Key> first_;  // a heap, whose front is the last one in the order
+  std::vector<Key> first_;  // the smallest keys so far, as a max-heap
   std::size_t total_ = 0;
   std::size_t matching_ = 0;
 };

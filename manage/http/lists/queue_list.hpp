@@ -1,4 +1,4 @@
-// Lists of queues, which may be long: the catalog decides the order, and only the owners of the next rows are queried.
+// Streams long queue lists. The catalog determines the order, so only the owners of the next rows are queried.
 #pragma once
 
 #include <cstdint>
@@ -17,20 +17,20 @@
 
 namespace warren::manage {
 
-// The queues that the request selects, as JSON: a list, or a page with its numbers.
+// Produces the queues that a request selects as JSON: a plain list, or a page with its pagination fields.
 class QueueList final : public TextSource {
  public:
-  // The error is that of an invalid page or filter. Requires: sample_ranges() accepts the request.
+  // Returns an error if the page or name filter is invalid. Requires: sample_ranges() accepts the request.
   static Result<std::shared_ptr<QueueList>, AdminError> create(const ApiRequest& request, const AdminContext& context);
 
   TextProgress step(Rows rows, const AdminContext& context, std::string& text) override;
 
-  // Use create().
+  // Do not call directly; use create().
   QueueList(ApiRequest request, std::optional<Page> page, NameFilter filter, const AdminContext& context);
 
  private:
   struct Entry {
-    JsonValue key;  // the value by which the request sorts; null: none
+    JsonValue key;  // the value by which the request sorts, or null
     std::uint32_t vhost = 0;
     std::string name;
   };
@@ -55,25 +55,25 @@ class QueueList final : public TextSource {
   const std::optional<Page> page_;
   const NameFilter filter_;
   const std::string sort_;
-  const std::vector<std::string> sort_columns_;  // that have the value by which the request sorts
-  const std::vector<std::string> columns_;       // that the response has
-  std::vector<std::string> vhosts_;              // in order
-  const std::size_t samples_;                    // of a counter, at most
+  const std::vector<std::string> sort_columns_;  // the columns needed to compute the sort key
+  const std::vector<std::string> columns_;  // the columns that the response contains
+  std::vector<std::string> vhosts_;  // the vhosts to list, in order
+  const std::size_t samples_;  // the maximum number of samples per counter
   Phase phase_ = Phase::collecting;
-  std::size_t vhost_ = 0;                // being collected
-  std::optional<CatalogSlices> slices_;  // of that vhost; none: not begun
-  std::vector<QueueId> found_;           // in the last slice of that vhost, and not collected yet
-  std::vector<Entry> unsorted_;          // wait for their keys
+  std::size_t vhost_ = 0;  // the index in vhosts_ of the vhost being collected
+  std::optional<CatalogSlices> slices_;  // progress through that vhost's queues; nullopt before it starts
+  std::vector<QueueId> found_;  // queues found in the latest slice that are not collected yet
+  std::vector<Entry> unsorted_;  // entries whose sort keys are not known yet
   SortedRuns<Entry, Order> entries_;
-  std::vector<QueueId> queried_;  // with unsorted_, or in the order of the response
-  std::size_t total_ = 0;         // visible queues
-  std::size_t matching_ = 0;      // of them, with a matching name
-  std::size_t skip_ = 0;          // before the page
-  std::size_t left_ = 0;          // may still be written
+  std::vector<QueueId> queried_;  // the queues of the running query: parallel to unsorted_, or in response order
+  std::size_t total_ = 0;  // the number of queues that the user may see
+  std::size_t matching_ = 0;  // how many of those pass the name filter
+  std::size_t skip_ = 0;  // entries still to skip before the page starts
+  std::size_t left_ = 0;  // entries that may still be written
   std::size_t written_ = 0;
 };
 
-// The steps of the routes for lists of queues and for one queue.
+// The first steps of the routes that list queues and that show one queue.
 RequestStep queues_step(const ApiRequest& request, const AdminContext& context);
 RequestStep queue_step(const ApiRequest& request, const AdminContext& context);
 

@@ -13,9 +13,9 @@ namespace warren::server {
 
 using TagQueries = std::vector<std::pair<std::string, auth::LdapQuery>>;
 
-// The text is one term, and may end with a full stop. An error names the innermost part that is invalid.
+// Parses one term, optionally followed by a full stop. An error names the innermost invalid part.
 Result<auth::LdapQuery, std::string> read_ldap_query(std::string_view text);
-// A list of {Tag, Query}.
+// Parses a list of {Tag, Query}.
 Result<TagQueries, std::string> read_tag_queries(std::string_view text);
 
 }  // namespace warren::server

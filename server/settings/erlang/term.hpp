@@ -17,7 +17,7 @@ struct Term {
   enum class Kind : std::uint8_t {
     atom,      // `text` is its name
     number,    // `text` is decimal
-    string,    // also a binary; `text` has its bytes
+    string,  // also used for a binary; `text` contains its bytes
     function,  // "fun module:name/1"; has no value
     list,      // also a map, as a list of pairs
     tuple,
@@ -25,8 +25,8 @@ struct Term {
 
   Kind kind = Kind::atom;
   std::string text = {};
-  std::vector<Term> items = {};  // of a list or tuple
-  int line = 1;                  // on which it begins
+  std::vector<Term> items = {};  // the elements of a list or tuple
+  int line = 1;  // the line on which the term begins
 
   bool is_atom(std::string_view name) const { return kind == Kind::atom && text == name; }
   bool is_tuple(std::size_t size) const { return kind == Kind::tuple && items.size() == size; }
@@ -36,16 +36,16 @@ struct Term {
 
 struct SyntaxError {
   int line = 1;
-  std::string why;  // does not quote the input, which may have passwords
+  std::string why;  // does not quote the input, which may contain passwords
 };
 
 // Parses a file with one list and a full stop. A file with only comments is the empty list.
 Result<Term, SyntaxError> parse_list_file(std::string_view text);
 
-// Returns a text that parses as the same term. A map becomes a list of pairs, and a binary a string.
+// Returns a string that parses as the same term. A map becomes a list of pairs, and a binary a string.
 std::string text_of(const Term& term);
 
-// "-rabbit heartbeat 10" or "+S 2:2".
+// A command-line flag of the Erlang runtime, such as "-rabbit heartbeat 10" or "+S 2:2".
 struct Flag {
   std::string name;          // with its sign; empty for words before the first flag
   std::vector<Term> values;  // a word that is not a term is a string

@@ -1,4 +1,4 @@
-// The names that the parameters of Erlang applications have in rabbitmq.conf.
+// Maps the parameters of Erlang applications to their names in rabbitmq.conf.
 #pragma once
 
 #include <string>
@@ -6,8 +6,8 @@
 
 namespace warren::server::erlang {
 
-// `path`: the application and the keys of nested lists, "rabbit.ssl_options.depth". Returns an empty text if Warren has
-// no setting of that application. Otherwise the name need not be that of a setting.
+// `path`: the application and the keys of nested lists, such as "rabbit.ssl_options.depth". Returns an empty string if
+// Warren has no settings for that application. Otherwise the result may still be an unknown setting.
 std::string setting_name_of(std::string_view path);
 
 }  // namespace warren::server::erlang

@@ -1,6 +1,6 @@
-// Translates the parameters of Erlang applications to the settings of rabbitmq.conf. A parameter that has no such
-// setting, or a value in a form that no setting has, adds a notice; or an error, if it protects something or changes
-// what clients see. Neither contains values.
+// Translates the parameters of Erlang applications to rabbitmq.conf settings. A parameter without an equivalent
+// setting, or with a value in an unsupported form, adds a notice. It is an error instead if it affects security or what
+// clients see. Notices and errors never contain values.
 #pragma once
 
 #include <string>

@@ -11,25 +11,25 @@ namespace warren::server::rows {
 using V = const SettingValue&;
 using S = Settings&;
 
-// A setting that has a meaning in RabbitMQ only.
+// Returns a row for a setting that matters only to RabbitMQ, and is ignored.
 constexpr SettingRow ignored(std::string_view name, std::string_view reason) {
   return {name, {}, reason, nullptr, SettingRow::Use::ignored};
 }
-// A setting of a feature that Warren does not have.
+// Returns a row for a setting of an unsupported feature, which is an error.
 constexpr SettingRow rejected(std::string_view name, std::string_view reason) {
   return {name, {}, reason, nullptr, SettingRow::Use::rejected};
 }
 
-// For a setting that restricts something in a way that Warren cannot: it is accepted only if it restricts nothing.
+// The parser for a restriction that Warren cannot enforce: the setting is accepted only if it is "false".
 inline bool is_false(V value, S) { return value.text == "false"; }
 inline bool is_true(V value, S) { return value.text == "true"; }
 inline bool is_infinity(V value, S) { return value.text == "infinity"; }
 
-// For TLS of any kind.
+// Whether the text names a TLS version. Shared by all TLS sections.
 bool is_tls_version(std::string_view text);
 bool parse_revocation_check(const SettingValue& value, Settings& settings);
 
-// Returns whether the name is valid.
+// Adds the name to `hosts`. Returns whether it is valid.
 bool add_allowed_host(const ValueText& name, std::vector<std::string>& hosts);
 
 std::span<const SettingRow> listeners();        // AMQP
@@ -43,7 +43,7 @@ std::span<const SettingRow> http_common();      // management.* and prometheus.*
 std::span<const SettingRow> registry_common();  // registry.*
 std::span<const SettingRow> unused();           // harmless or missing features
 
-// The backends for logins.
+// The authentication backends.
 std::span<const SettingRow> login_chain();  // auth_backends.* and auth_cache.*
 std::span<const SettingRow> oauth();
 std::span<const SettingRow> sign_on();  // management.oauth_*

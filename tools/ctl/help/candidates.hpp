@@ -13,9 +13,9 @@ namespace warren::ctl {
 // is empty.
 std::vector<std::string> shell_words(std::string_view line);
 
-// Returns what may replace the last word of a line that begins with the program, one word per line: commands, options,
-// columns, or the names of nodes, queues, exchanges, users and virtual hosts. It lists these at the node that the line
-// names, and prints no errors.
+// Returns the completions for the last word of a command line, one per line: commands, options, columns, or the names
+// of nodes, queues, exchanges, users and virtual hosts. Names are fetched from the node that the line targets. Prints
+// no errors.
 std::string completion_candidates(std::string_view line, const ToolEnvironment& environment);
 
 }  // namespace warren::ctl

@@ -1,4 +1,4 @@
-// A TCP connection of warrenctl whose calls wait, with one deadline for all of them.
+// A blocking TCP connection for warrenctl, with one deadline for all calls.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -12,7 +12,7 @@
 
 namespace warren::ctl {
 
-// Each call stores its outcome in error(). After the deadline that is boost::beast::error::timeout.
+// Each call stores its outcome in error(), which is boost::beast::error::timeout after the deadline.
 class BlockingConnection {
  public:
   using Error = boost::system::error_code;

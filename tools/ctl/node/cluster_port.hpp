@@ -19,7 +19,7 @@ struct ClusterPort {
 };
 
 // Takes the secret from `cookie` of the command line, the variables of RabbitMQ, or the usual files in the home
-// directory. The port is RABBITMQ_DIST_PORT, or else the default. Returns none if there is no secret.
+// directory. The port is RABBITMQ_DIST_PORT, or else the default. Returns nullopt if there is no secret.
 std::optional<ClusterPort> find_cluster_port(std::string_view node, const std::string& cookie,
                                              manage::GetEnv environment);
 

@@ -13,22 +13,23 @@ namespace warren::ctl {
 std::vector<std::string> all_nodes(const std::vector<std::string>& directories);
 
 // Returns the name on the command line, else that of WARREN_NODENAME, RABBITMQ_NODE_NAME or RABBITMQ_NODENAME, else the
-// only node with a socket on this machine, else the default name. A name without a host gets that of this machine, up
-// to its first dot unless `long_names`, or as the running node has it. "rabbit" is also the node with Warren's default
-// name, if no other runs by this name.
+// only node with a socket on this machine, else the default name. A name without a host gets the running node's host,
+// or this machine's, which is cut at the first dot unless `long_names` is set. "rabbit" also matches Warren's default
+// node, unless a node by that name is running.
 std::string resolve_node_name(const std::string& named, bool long_names, manage::GetEnv environment,
                               const std::vector<std::string>& directories);
 
-// Returns the directory with the node's socket or pid file; empty: none.
+// Returns the directory that contains the node's socket or pid file, or an empty string.
 std::string find_run_directory(std::string_view node, const std::vector<std::string>& directories);
 
-// Returns the error text for an unreachable node, with all checks.
+// Returns the error message for an unreachable node, with the results of all diagnostic checks.
 std::string diagnostics(std::string_view node, std::string_view why, const std::vector<std::string>& directories);
 
-// Returns the first of the directories that exists and that this user may not enter; empty: none.
+// Returns the first existing directory that this user may not enter, or an empty string.
 std::string find_closed_directory(const std::vector<std::string>& directories);
 
-// Returns the error text for a node that this user may not reach. `path`: its socket, or a closed directory.
+// Returns the error message for a node that this user may not access. `path`: its socket, or the inaccessible
+// directory.
 std::string permission_error(std::string_view node, const std::string& path);
 
 }  // namespace warren::ctl

@@ -17,13 +17,13 @@ struct NodeUrl {
   std::string user = "guest";
   std::string password = "guest";
   bool has_tls = false;
-  std::string ca_file = {};  // empty: the authorities of the system
-  std::string prefix = {};   // of all paths
+  std::string ca_file = {};  // if empty, the system's certificate authorities are used
+  std::string prefix = {};  // the prefix of all paths
 };
 
-// Takes the address and the login of the URL. None: its host or its user is empty.
+// Extracts the address and credentials from the URL. Returns nullopt if its host or user is empty.
 std::optional<NodeUrl> node_at(const Url& url);
-// http://[USER:PASSWORD@]HOST[:PORT][/]; user and password may contain %XX.
+// Parses http://[USER:PASSWORD@]HOST[:PORT][/]; user and password may contain %XX.
 Result<NodeUrl, std::string> read_url(const std::string& text);
 
 struct ReceivedResponse {
@@ -31,7 +31,7 @@ struct ReceivedResponse {
   std::string body;
 };
 enum class HttpMethod : std::uint8_t { get, put, post, remove };
-// Sends a request whose body is JSON or empty. Any status is a response. The text of an error is that of the system.
+// Sends a request whose body is JSON or empty. Any HTTP status counts as a response. Errors carry the system's message.
 Result<ReceivedResponse, ConnectError> send_http(const NodeUrl& url, HttpMethod method, std::string_view path,
                                                  std::string body, std::int64_t timeout_ms);
 // Sends a GET, or a POST if there is a body.
@@ -42,11 +42,11 @@ class HttpNodeClient : public NodeClient {
  public:
   explicit HttpNodeClient(NodeUrl url);
 
-  // HOST:PORT.
+  // Returns HOST:PORT.
   const std::string& name() const override { return name_; }
   Result<manage::AdminResult, ConnectError> send_request(const manage::OperationRequest& request,
                                                          std::int64_t timeout_ms) override;
-  // Processes of other machines are unknown.
+  // Always nullopt, because the node may be on another machine.
   std::optional<std::int64_t> pid() override { return std::nullopt; }
   std::optional<std::int64_t> read_pid(const std::string&) override { return std::nullopt; }
   bool is_running(std::int64_t) override { return false; }
@@ -58,7 +58,8 @@ class HttpNodeClient : public NodeClient {
   std::string name_;
 };
 
-// Opens a TCP connection and closes it. Returns the error; empty: success. A negative timeout means none.
+// Opens a TCP connection and closes it. Returns the error, or an empty string on success. A negative timeout means
+// none.
 std::string try_connection(const std::string& host, std::uint16_t port, std::int64_t timeout_ms);
 
 }  // namespace warren::ctl

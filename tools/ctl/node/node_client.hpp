@@ -13,7 +13,7 @@ namespace warren::ctl {
 struct ConnectError {
   enum class Kind : std::uint8_t {
     unreachable,  // the request was not sent; `why` is the text of the diagnostics
-    denied,       // the same, but the node may run: this user has no permission to reach it
+    denied,  // the request was not sent, because this user may not access the node
     timed_out,
     broken,  // the connection closed before the response
   };
@@ -30,7 +30,7 @@ class NodeClient {
   // A negative timeout means none.
   virtual Result<manage::AdminResult, ConnectError> send_request(const manage::OperationRequest& request,
                                                                  std::int64_t timeout_ms) = 0;
-  // Returns the pid of the node; nullopt: unknown.
+  // Returns the node's pid, or nullopt if it is unknown.
   virtual std::optional<std::int64_t> pid() = 0;
   virtual std::optional<std::int64_t> read_pid(const std::string& file) = 0;
   virtual bool is_running(std::int64_t process) = 0;

@@ -15,8 +15,8 @@ class SocketNodeClient : public NodeClient {
       : node_(std::move(node)), directories_(std::move(directories)), port_(std::move(port)) {}
 
   const std::string& name() const override { return node_; }
-  // Waits up to ten seconds for a running process without a socket, because the node is restarting. A node of another
-  // machine is reached through one of this machine, or else at `port`.
+  // Waits up to ten seconds if the node's process runs without a socket, because it is restarting. A node on another
+  // machine is reached through a local node, or else at `port`.
   Result<manage::AdminResult, ConnectError> send_request(const manage::OperationRequest& request,
                                                          std::int64_t timeout_ms) override;
   std::optional<std::int64_t> pid() override;
@@ -26,10 +26,10 @@ class SocketNodeClient : public NodeClient {
   void pause_ms(std::int64_t time_ms) override;
 
  private:
-  // Sends the request through nodes of this machine; nullopt: none runs.
+  // Sends the request through nodes on this machine. Returns nullopt if none is running.
   std::optional<Result<manage::AdminResult, ConnectError>> send_through_others(manage::OperationRequest request,
                                                                                std::int64_t timeout_ms);
-  // Requires: there is a port.
+  // Sends the request to the cluster port. Requires: a port was given to the constructor.
   Result<manage::AdminResult, ConnectError> send_to_port(manage::OperationRequest request, std::int64_t timeout_ms);
 
   std::string node_;

@@ -14,11 +14,12 @@ namespace warren::ctl {
 // name, those that nodes have recorded in their run directory, and the defaults of the service and of `warren`.
 std::vector<std::string> possible_data_directories(manage::GetEnv environment);
 
-// Selects the data directory of the node. `node`: empty if the operator has named none; then there must be only one.
+// Selects the node's data directory. If the operator named no node, `node` is empty and there must be only one
+// candidate.
 Result<std::string, manage::AdminError> find_data_directory(const std::string& node,
                                                             const std::vector<std::string>& possible);
 
-// `request`: one of the two commands. The result is a sentence for the operator.
+// Runs force_boot or forget_cluster_node on the data directory. The result is a sentence for the operator.
 manage::AdminResult run_on_stopped_node(const manage::OperationRequest& request, const std::string& data_dir);
 
 }  // namespace warren::ctl

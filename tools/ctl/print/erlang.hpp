@@ -8,16 +8,16 @@
 
 namespace warren::ctl {
 
-// rabbit@host, or 'rabbit@a-b' if the name needs quotes.
+// Formats an atom: rabbit@host, or 'rabbit@a-b' if the name needs quotes.
 std::string erlang_atom(std::string_view name);
-// A list of texts as [a,b].
+// Formats a list of strings as atoms: [a,b].
 std::string erlang_atoms(const JsonList& names);
-// A text is a binary, an object a list of {name,Value}, and null is undefined.
+// Formats a JSON value. A string becomes a binary, an object a list of {name,Value}, and null `undefined`.
 std::string erlang_term(const JsonValue& value);
 // The result of cluster_status in the shape that RabbitMQ has kept for scripts since 3.7.
 std::string erlang_cluster_status(const JsonMap& status);
-// Turns an error of RabbitMQ such as "{:not_clustered, 'Text.'}" into "Text. (not_clustered)", a bare atom into
-// a sentence, and binaries into JSON strings. Other texts stay.
+// Turns an error of RabbitMQ such as "{:not_clustered, 'Text.'}" into "Text. (not_clustered)", a bare atom into a
+// sentence, and binaries into JSON strings. Other messages are unchanged.
 std::string without_error_term(std::string_view message);
 
 }  // namespace warren::ctl

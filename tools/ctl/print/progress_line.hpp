@@ -23,7 +23,7 @@ class ProgressLine {
   ProgressLine(const ProgressLine&) = delete;
   ProgressLine& operator=(const ProgressLine&) = delete;
 
-  // Sets the text, which the elapsed seconds follow. Requires: it has no control characters.
+  // Sets the text, which is followed by the elapsed seconds. Requires: it contains no control characters.
   void show(std::string_view text);
   // Erases the line until the next show(), so that other output can follow.
   void hide();
@@ -33,9 +33,9 @@ class ProgressLine {
 
   const Write write_;
   const std::chrono::milliseconds delay_;
-  std::mutex mutex_;  // for the members down to has_ended_, and for write_
+  std::mutex mutex_;  // guards the members down to has_ended_, and calls of write_
   std::condition_variable ended_;
-  std::string text_;  // empty: hidden
+  std::string text_;  // empty while the line is hidden
   bool is_drawn_ = false;
   bool has_ended_ = false;
   std::thread thread_;

@@ -9,7 +9,7 @@
 namespace warren::ctl {
 
 std::string print_cluster_status(const JsonMap& cells);
-// `unit`: of sizes (sizes.hpp).
+// `unit`: the unit for sizes (sizes.hpp).
 std::string print_status(const JsonMap& cells, std::string_view unit = {});
 
 }  // namespace warren::ctl

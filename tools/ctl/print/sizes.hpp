@@ -7,10 +7,10 @@
 
 namespace warren::ctl {
 
-// bytes, kb, mb, gb or tb, in powers of 1000.
+// Whether the unit is bytes, kb, mb, gb or tb. The units are powers of 1000.
 bool is_size_unit(std::string_view unit);
 
-// "1.5000 gb". Any other unit is taken as gb.
+// Formats a size, as in "1.5000 gb". An unknown unit is treated as gb.
 std::string size_text(std::int64_t bytes, std::string_view unit);
 
 }  // namespace warren::ctl

@@ -25,23 +25,23 @@ enum class Action : std::uint8_t {
 struct Key {
   std::string_view name;
   bool is_required = false;
-  bool is_json = false;                        // else the value is sent as a text
-  std::optional<std::string_view> usual = {};  // none: the field is left out
+  bool is_json = false;  // if false, the value is sent as a string
+  std::optional<std::string_view> usual = {};  // the default value; without one, the field is omitted
   std::string_view alternative = {};           // a key that makes this one unnecessary
 };
 
 struct CommandRow {
   std::string_view verb;
-  std::string_view kind;  // the second word; empty: the command has none
+  std::string_view kind;  // the command's second word, if it has one
   Action action;
   HttpMethod method;
-  // Follows /api. {KEY} stands for the value of that key, and {KEY:1} for its first letter.
+  // The path below /api. {KEY} stands for the value of that key, and {KEY:1} for its first letter.
   std::string_view path;
   std::vector<Key> keys = {};
   std::string_view result = {};           // the word after the kind in the confirmation
   bool is_per_vhost = false;              // --vhost adds its value to the path
-  std::vector<std::string> columns = {};  // the usual ones; empty: all
-  std::string_view json_column = {};      // an object that is one column, instead of one per field
+  std::vector<std::string> columns = {};  // the default columns; empty for all
+  std::string_view json_column = {};  // an object shown as one column, instead of one column per field
 };
 
 // Returns all commands, in the order of the help.

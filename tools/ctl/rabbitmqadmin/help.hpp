@@ -8,7 +8,7 @@
 
 namespace warren::ctl::rabbitmqadmin {
 
-// Returns the help on "subcommands" or "config", or all of it for an empty topic. None: the topic is unknown.
+// Returns the help on "subcommands" or "config", or all of it for an empty topic. Returns nullopt for an unknown topic.
 std::optional<std::string> help_text(std::string_view topic);
 
 // Returns how to get RabbitMQ's rabbitmqadmin version 2 if the command line looks like one of that tool, and otherwise

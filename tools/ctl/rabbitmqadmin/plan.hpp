@@ -16,14 +16,14 @@ namespace warren::ctl::rabbitmqadmin {
 // The request of a command, and what is needed to show its response.
 struct Plan {
   const CommandRow* command = nullptr;
-  std::string path;                  // from /api on, with the query
-  JsonMap fields;                    // of the body; `publish` may still lack its payload
+  std::string path;  // starts with /api, and includes the query
+  JsonMap fields;  // the body's fields; `publish` may still lack its payload
   std::vector<std::string> columns;  // empty: all
-  std::string file;                  // for definitions, or for the payload of `get`; empty: none
+  std::string file;  // the file for definitions or for the payload of `get`, if any
 };
 
-// Plans the command in the words that are not options. Fails if the command or a key is unknown, if a key is missing,
-// or if a value is not JSON or is empty where that is needed.
+// Builds the request from the words that are not options. Fails if the command or a key is unknown, a key is missing,
+// or a value is invalid JSON or empty where that is not allowed.
 Result<Plan, std::string> plan_request(std::span<const std::string> words, const Options& options);
 
 // Sets the payload of `publish` to these bytes, which need not be text.

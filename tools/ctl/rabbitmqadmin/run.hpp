@@ -12,8 +12,8 @@ namespace warren::ctl::rabbitmqadmin {
 
 inline constexpr std::string_view kProgram = "rabbitmqadmin";
 
-// Runs the command in the words after the program's name. `home` is the directory of the default configuration file;
-// null: there is none. Returns the exit code: 0, or 1 after any error.
+// Runs the command in the words after the program's name. `home` is the directory of the default configuration file, or
+// null. Returns the exit code: 0, or 1 after any error.
 int run(const std::vector<std::string>& words, const ToolEnvironment& environment, const char* home);
 
 }  // namespace warren::ctl::rabbitmqadmin

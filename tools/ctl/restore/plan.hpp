@@ -11,19 +11,19 @@ namespace warren::ctl {
 
 struct RestoredQueue {
   std::string saved_name;
-  std::string name;  // in the cluster
+  std::string name;  // the queue's name in the cluster
   bool is_new = true;
 };
 
 struct RestorePlan {
   std::vector<RestoredQueue> queues;
-  std::vector<std::string> reserved_names;  // of wanted queues that cannot be declared, and are left out
+  std::vector<std::string> reserved_names;  // requested queues that are skipped because their names are reserved
   // For import_definitions. The bindings must precede the messages, which may soon become dead letters.
   JsonMap definitions;
 };
 
-// `saved` and `present` are the exported definitions of one vhost each; none: the cluster lacks that vhost.
-// `only`: the one queue that is wanted; none: all durable queues and exchanges are.
+// `saved` and `present` are the exported definitions of one vhost each; `present` is nullopt if the cluster lacks the
+// vhost. `only` selects one queue; without it, all durable queues and exchanges are restored.
 RestorePlan plan_restore(const JsonMap& saved, const std::optional<JsonMap>& present,
                          const std::optional<RestoredQueue>& only);
 

@@ -18,10 +18,10 @@ struct RestoreEnvironment {
 struct RestoreReport {
   JsonList rows;                  // one for each queue, with the columns of the command
   std::vector<std::string> gaps;  // clauses about messages that are not restored
-  bool has_added_vhost = false;   // it has no permissions
+  bool has_added_vhost = false;  // the restore created the vhost, which has no permissions yet
 };
 
-// `arguments`: those of either command. After an error, what was restored so far stays.
+// `arguments`: the arguments of either command. An error does not undo what was already restored.
 Result<RestoreReport, manage::AdminError> restore_into_cluster(const JsonMap& arguments,
                                                                const RestoreEnvironment& environment);
 

@@ -29,24 +29,24 @@ bool is_in_use(const std::string& directory);
 
 class SavedData {
  public:
-  // Keeps the messages of the WALs in memory, and no node can start in the directory while this exists. The error is a
-  // clause for the operator. Damage is no error.
+  // Opens the directory, and loads the WALs' messages into memory. No node can start in the directory while this object
+  // exists. The error is a clause for the operator. Damaged data is not an error.
   static Result<std::unique_ptr<SavedData>, std::string> open(const std::string& directory);
   ~SavedData();
 
   const SavedIdentity& identity() const;
   const broker::Catalog& catalog() const;
-  // The damage that open() has found. It is unknown whose messages that has taken.
+  // The damage that open() found. It is unknown which queues lost messages to it.
   const std::vector<std::string>& damage() const;
-  // The definitions of a vhost, as export_definitions writes them, and its server-named queues. None: there is no such
-  // vhost.
+  // Returns a vhost's definitions as export_definitions writes them, plus its server-named queues, or nullopt if there
+  // is no such vhost.
   std::optional<JsonMap> definitions(const std::string& vhost) const;
 
-  // The remaining functions require that definitions() has the vhost and the queue.
+  // The remaining functions require that definitions() contains the vhost and the queue.
 
   // The messages that wait in the delayed exchanges of a vhost.
   std::uint64_t delayed_count(const std::string& vhost) const;
-  // Whether the backup has skipped the queue, or the node had no full copy of it or of one of its partitions.
+  // Whether the backup skipped the queue, or the node lacked a complete replica of it or of one of its partitions.
   bool is_incomplete(const std::string& vhost, std::string_view queue) const;
   std::uint64_t message_count(const std::string& vhost, std::string_view queue) const;
   // Visits the readable messages, those of each partition and priority in their order, until `visit` returns false.

@@ -27,20 +27,20 @@ struct BrokerError : std::runtime_error {
 
 struct ConnectionOptions {
   std::uint32_t frame_max = 0;
-  std::size_t read_bytes = 0;  // size of the buffer, and most bytes per read
+  std::size_t read_bytes = 0;  // the size of the read buffer, and so the limit of one read
 };
 
 // The socket does not block, but connecting, call() and close() wait. All functions throw BrokerError.
 class AmqpConnection {
  public:
-  // Opens the AMQP connection too.
+  // Connects, and completes the AMQP handshake.
   AmqpConnection(const Address& to, const ConnectionOptions& settings);
   ~AmqpConnection();
   AmqpConnection(const AmqpConnection&) = delete;
   AmqpConnection& operator=(const AmqpConnection&) = delete;
 
   int socket() const { return socket_; }
-  // Negotiated with the broker.
+  // The frame size negotiated with the broker.
   std::uint32_t frame_max() const { return frame_max_; }
   // False while the broker blocks publishers.
   bool may_publish() const { return !blocked_ && flow_; }
@@ -51,11 +51,11 @@ class AmqpConnection {
   bool flush();
   // Sends as much as the socket takes, and removes it from `bytes`. Requires: out() is empty.
   bool send_some(std::string_view& bytes);
-  // The socket took less than it was offered, and has not become writable since.
+  // Whether the socket accepted less than it was offered, and has not become writable since.
   bool full() const { return full_; }
   void writable() { full_ = false; }
 
-  // Reads once. False: no data. Requires: next() has returned false since the last call.
+  // Reads once. Returns false if there is no data. Requires: next() has returned false since the last call.
   bool receive();
   // Returns the next received frame of a channel. Handles frames of the connection itself.
   bool next(amqp::Frame& frame);
@@ -91,7 +91,7 @@ class AmqpConnection {
 
   std::string name_;  // "host:port"
   int socket_ = -1;
-  std::unique_ptr<TlsClient> tls_;  // null: in plain text
+  std::unique_ptr<TlsClient> tls_;  // null for plain text
   std::uint32_t frame_max_;
   std::size_t read_bytes_;
   std::unique_ptr<char[]> buffer_;

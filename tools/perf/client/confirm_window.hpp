@@ -12,10 +12,10 @@ namespace warren::perf {
 // Records when each publish in flight was sent. Confirms may come in any order.
 class ConfirmWindow {
  public:
-  // `most`: publishes in flight; more than 0.
+  // `most`: the maximum number of publishes in flight; must be positive.
   explicit ConfirmWindow(std::uint64_t most) : max_in_flight_(most), slots_(std::bit_ceil(most * kSpread)) {}
 
-  // Publishes that may be sent now.
+  // Returns how many publishes may be sent now.
   std::uint64_t room() const {
     const std::uint64_t in_flight = next_ - 1 - confirmed_;
     // An unconfirmed publish keeps its slot while later ones are confirmed, and so limits the window.
@@ -26,8 +26,8 @@ class ConfirmWindow {
   // Records the next publish. Requires: room() is not 0.
   void sent(std::uint64_t at_ns) { slot(next_++) = {at_ns, true}; }
 
-  // Handles the confirm of this tag, or of all up to it (0: of all publishes), and calls each(tag, sent_ns). False:
-  // no such publish waits for a confirm.
+  // Handles a confirm for this tag, or for all tags up to it (0 for all publishes), and calls each(tag, sent_ns).
+  // Returns false if no such publish awaits a confirm.
   template <class Each>
   bool on_confirm(std::uint64_t tag, bool multiple, Each each) {
     if (multiple && tag == 0) tag = next_ - 1;

@@ -50,7 +50,7 @@ class PerfConsumer {
   bool intact_ = true;
   std::uint64_t body_offset_ = 0;
   Stamp stamp_;
-  std::string stamp_bytes_;  // of a stamp that came in several frames
+  std::string stamp_bytes_;  // collects a stamp that is split across frames
 
   std::uint64_t unacked_ = 0;
 };

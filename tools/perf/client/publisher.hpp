@@ -34,7 +34,7 @@ class Publisher {
   void stop() { stopped_ = true; }
 
   bool idle() const { return unsent_.empty() && (!window_ || window_->in_flight() == 0); }
-  // All messages of its quota are published.
+  // Whether the publisher has published its whole quota.
   bool finished() const { return unsent_.empty() && sent_ == quota_; }
   std::uint64_t messages() const { return sent_; }
   // The time at which the next message is due. If it has passed, the message waits for something else.
@@ -65,7 +65,7 @@ class Publisher {
   bool stamped_;
   bool has_message_ids_;
   std::uint64_t quota_;
-  double interval_ns_ = 0;  // 0: no rate
+  double interval_ns_ = 0;  // the time between messages; 0 if the rate is unlimited
   double offset_ns_ = 0;    // relative to the other publishers
   std::uint64_t start_ns_ = 0;
   std::optional<ConfirmWindow> window_;
@@ -76,12 +76,12 @@ class Publisher {
   };
   ByteBuffer encoded_;
   std::vector<MessageOffsets> offsets_;
-  std::string_view unsent_;  // part of encoded_
+  std::string_view unsent_;  // the part of encoded_ not yet sent
   std::uint64_t sent_ = 0;
   bool stopped_ = false;
 
-  std::vector<std::uint64_t> missing_;  // by index in keys_: returned or nacked
-  amqp::ContentAssembler content_;      // of returned messages
+  std::vector<std::uint64_t> missing_;  // the number of returned or nacked messages, by index in keys_
+  amqp::ContentAssembler content_;  // assembles returned messages
 };
 
 }  // namespace warren::perf

@@ -22,7 +22,7 @@ class TlsClient {
   // Like send() and recv(), with errno. Received bytes that are not returned stay in the socket, so poll() reports
   // them.
   ssize_t send(std::string_view bytes);
-  // Requires: room for a record.
+  // Requires: the buffer can hold a whole TLS record.
   ssize_t receive(char* to, std::size_t bytes_max);
 
  private:

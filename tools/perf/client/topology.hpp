@@ -26,7 +26,7 @@ class Topology {
   std::size_t keys() const { return keys_; }
   std::string routing_key(std::size_t key) const;
   amqp::Table headers(std::size_t key) const;
-  // Returns the queues that get messages of this key and have a consumer; nullopt: unknown.
+  // Returns the queues that receive messages with this key and have a consumer, or nullopt if they are unknown.
   std::optional<std::vector<std::size_t>> queues_of(std::size_t key) const;
   // Returns the keys that a publisher uses in turn: its share, or one that it shares with other publishers.
   std::vector<std::size_t> keys_of_publisher(std::size_t publisher) const;
