@@ -58,7 +58,7 @@ class Server {
   struct Start {
     std::atomic<FileImportState> file_import;  // the state of the load_definitions import
     bool is_serving = false;                   // clients wait only for that import
-    bool has_founded = false;  // this process founded a cluster on an empty disk
+    bool has_founded = false;                  // this process founded a cluster on an empty disk
   };
   struct Stop {
     std::optional<StopReason> reason;  // nullopt until the stop begins
@@ -119,7 +119,7 @@ class Server {
   boost::asio::io_context http_context_{1};
   SignalReader signals_;
   boost::asio::steady_timer shutdown_timer_{context_};
-  std::shared_ptr<TlsServer> cluster_tls_;  // null unless cluster certificates are configured
+  std::shared_ptr<TlsServer> cluster_tls_;    // null unless cluster certificates are configured
   std::unique_ptr<RegistryServer> registry_;  // null if disabled; outlives everything that may hold its handlers
   std::unique_ptr<StallWatch> stalls_;
   std::vector<std::unique_ptr<ShardThread>> threads_;

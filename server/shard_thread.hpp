@@ -105,8 +105,8 @@ class ShardThread final : public SessionThread {
   boost::asio::steady_timer timer_;
   Instant wakeup_at_ms_ = kNever;
   std::unordered_map<std::uint64_t, std::shared_ptr<ClientConnection>> connections_;
-  std::atomic<std::size_t> client_count_{0};           // size of connections_, for other threads
-  std::atomic<bool> has_had_clients_{false};           // set before a connection is read
+  std::atomic<std::size_t> client_count_{0};  // size of connections_, for other threads
+  std::atomic<bool> has_had_clients_{false};  // set before a connection is read
   // Connections moving here from other shards; negative once the loop has ended.
   std::atomic<std::int64_t> arriving_connections_{0};
   std::uint64_t last_session_;

@@ -25,7 +25,7 @@ struct Received {
   ChannelNumber channel = 0;
   const amqp::Method& method;
   broker::MessageRef message = {};  // null unless the method carries one; its properties are valid
-  std::uint64_t body_bytes = 0;  // the body size as the broker sent it
+  std::uint64_t body_bytes = 0;     // the body size as the broker sent it
 
   // Returns the body's size if the client did not keep all of it, otherwise 0. Requires: `message` is set.
   std::uint64_t dropped_body_bytes() const { return body_bytes == message->body_bytes() ? 0 : body_bytes; }
@@ -38,8 +38,8 @@ struct Received {
 
 // Why a connection has ended.
 struct Failure {
-  std::uint16_t code = 0;  // the code of the broker's connection.close; 0 if there was none
-  std::string text = {};  // empty if the client closed the connection cleanly
+  std::uint16_t code = 0;     // the code of the broker's connection.close; 0 if there was none
+  std::string text = {};      // empty if the client closed the connection cleanly
   bool is_abandoned = false;  // the caller stopped waiting for a request that may still take effect
 };
 
@@ -115,7 +115,7 @@ class Client {
   };
   struct Channel {
     bool is_open = false;             // channel.open was sent
-    Ring<Call> calls;  // calls that await a reply, oldest first
+    Ring<Call> calls;                 // calls that await a reply, oldest first
     std::function<void()> on_closed;  // set once channel.close was sent
   };
   // The message that is arriving.
@@ -126,7 +126,7 @@ class Client {
     broker::MessageBuilder builder;
     std::uint64_t body_bytes = 0;
     std::size_t wanted_bytes = 0;  // body bytes that the builder still needs
-    std::size_t kept_bytes = 0;  // body bytes that the builder holds
+    std::size_t kept_bytes = 0;    // body bytes that the builder holds
   };
 
   void on_method(const amqp::Frame& frame);
@@ -159,7 +159,7 @@ class Client {
   amqp::FrameReader reader_;
   Incoming incoming_;
   ByteBuffer output_;
-  broker::MessageRef outgoing_;  // a message whose body is only partly in the output
+  broker::MessageRef outgoing_;     // a message whose body is only partly in the output
   std::size_t outgoing_bytes_ = 0;  // the bytes of that body already in the output
   ByteBuffer deferred_;             // frames that must follow that body
   bool is_reading_ = true;

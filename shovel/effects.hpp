@@ -22,7 +22,7 @@ struct Connect {
   SocketId socket = 0;
   Uri uri;
   broker::session::ClientAddress client;  // the address under which a shard accepts a local connection
-  std::string vhost = {};  // the link's vhost
+  std::string vhost = {};                 // the link's vhost
 };
 
 // Writes bytes. The driver returns the buffer when all are sent. A socket has at most one write in progress.

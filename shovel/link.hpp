@@ -23,11 +23,11 @@ struct Environment {
   const broker::Catalog& catalog;
   std::string node_name;
   std::string default_cluster_name;  // the node's setting, which may be empty
-  std::uint64_t cluster_id = 0;  // the same on all nodes of this cluster, and unique to it
+  std::uint64_t cluster_id = 0;      // the same on all nodes of this cluster, and unique to it
   Rng rng;
   std::uint64_t max_message_size = limits::kBodyBytesMaxDefault;  // the limit for bodies from other brokers
   std::size_t binding_bytes_max = SIZE_MAX;  // above this, the links of the vhosts that use the most fail
-  VhostShares binding_bytes = {};  // the memory of the links' copies of bindings, by vhost
+  VhostShares binding_bytes = {};            // the memory of the links' copies of bindings, by vhost
   Now now = {};
   std::size_t held_bytes_max = 0;  // a link that holds more than this stops reading its source
   Effects effects = {};
@@ -151,7 +151,7 @@ class Link {
   std::array<End, 2> ends_;
   SocketId last_socket_;
   std::optional<Relay> relay_;  // nullopt while waiting to reconnect
-  bool is_reading_ = true;  // whether the source is being read
+  bool is_reading_ = true;      // whether the source is being read
   std::uint64_t prefetch_max_ = UINT16_MAX;
   std::string consumer_tag_;
   bool ignores_deliveries_ = false;             // for the rest of this connection; see cancel()

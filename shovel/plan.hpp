@@ -17,9 +17,9 @@ enum class LinkKind : std::uint8_t { shovel, exchange, queue, migration };
 struct LinkKey {
   LinkKind kind = LinkKind::shovel;
   std::string vhost = {};
-  std::string name = {};  // the name of the link's parameter, or of the federated exchange or queue
+  std::string name = {};      // the name of the link's parameter, or of the federated exchange or queue
   std::string upstream = {};  // federation only
-  std::string source = {};  // the exchange or queue at the upstream; for a migration, identifies the part
+  std::string source = {};    // the exchange or queue at the upstream; for a migration, identifies the part
 
   friend auto operator<=>(const LinkKey&, const LinkKey&) = default;
 };
@@ -33,7 +33,7 @@ struct FormerQueue {
 
 struct Plan {
   LinkKey key;
-  NodeId node = {};  // unset if no node can run the link
+  NodeId node = {};           // unset if no node can run the link
   std::uint64_t version = 0;  // the link restarts when this changes
   std::uint64_t parameter_id = 0;
   // The link's definition, or a string that says why the link cannot run.

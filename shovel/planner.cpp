@@ -49,7 +49,7 @@ void define(Plan& plan, const ParameterDefinition& parameter, Result<Definition,
     plan.definition = parameter.id == 0 ? unchecked_reason(parameter) : definition.error();
 }
 
-// None if the queue is missing, or has copies or partitions on other nodes.
+// Unset if the queue is missing, or has replicas or partitions on other nodes.
 NodeId only_node_of(const broker::QueueDefinition* queue) {
   const bool has_one = queue != nullptr && !queue->has_members() && !queue->is_partition() && queue->mirrors.empty();
   return has_one ? queue->owner : NodeId();

@@ -15,7 +15,7 @@ struct Delivered {
   broker::MessageRef message;
   std::uint64_t tag = 0;
   bool redelivered = false;
-  std::string new_properties = {};  // encoded; empty if the properties stay unchanged
+  std::string new_properties = {};       // encoded; empty if the properties stay unchanged
   std::uint64_t dropped_body_bytes = 0;  // if not 0, the body was too long to keep, and the message is never published
 
   std::string_view properties() const { return new_properties.empty() ? message->properties() : new_properties; }
@@ -29,7 +29,7 @@ struct Address {
   // counts as refused. At the default exchange it is always refused, because the destination queue must be missing.
   bool drops_unroutable = false;
   bool carries_redelivered = false;  // see broker::session::kRedeliveredTicket
-  bool keeps_order = false;  // no message may overtake a refused one
+  bool keeps_order = false;          // no message may overtake a refused one
 };
 
 // A refused message stays unacked at the source and is republished from here, because each requeue would count toward a
@@ -80,7 +80,7 @@ class Relay {
     Answer answer = Answer::none;
     bool is_returned = false;
     bool is_sent_alone = false;  // sent on its own, since it may have caused a refusal that names no message
-    bool is_acked = false;  // already acked at the source
+    bool is_acked = false;       // already acked at the source
   };
   struct Refusal {
     std::string text;
@@ -106,13 +106,13 @@ class Relay {
   const Now& now_;
   Address address_;
   Ring<Held> unsent_;
-  Ring<Held> sent_;  // published messages, with consecutive sequence numbers; the first is unconfirmed
+  Ring<Held> sent_;    // published messages, with consecutive sequence numbers; the first is unconfirmed
   Ring<Held> nacked_;  // used only while is_paused_
   Ring<Held> parked_;
-  std::size_t bytes_ = 0;  // the total size of the messages in these four containers
+  std::size_t bytes_ = 0;             // the total size of the messages in these four containers
   std::uint64_t first_sequence_ = 0;  // the sequence number of sent_.front(); 0 unless the channel is in confirm mode
   std::size_t window_ = kWindowMax;   // limits sent_; grows from 1 after a pause
-  Confirmed confirmed_;  // confirmed since the last flush()
+  Confirmed confirmed_;               // confirmed since the last flush()
   std::uint64_t last_tag_ = 0;
   std::uint64_t acked_tag_ = 0;
   bool is_ack_due_ = false;  // an ack for all tags up to acked_tag_ must be sent

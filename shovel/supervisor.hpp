@@ -22,10 +22,10 @@ namespace warren::shovel {
 struct Conditions {
   bool is_serving = false;
   bool is_cut_off = false;          // a majority may run without this node, and take over its links
-  bool has_leader = false;  // there is a leader, so the catalog will soon show whether others took over
+  bool has_leader = false;          // there is a leader, so the catalog will soon show whether others took over
   std::vector<NodeId> absent = {};  // nodes that are marked down, but may still run links
-  Instant yields_within_ms = 0;  // the time within which such a node notices that it is cut off
-  NodeId stopped_peer = {};  // the other node of a two-node cluster, if it stopped and no leader can commit that
+  Instant yields_within_ms = 0;     // the time within which such a node notices that it is cut off
+  NodeId stopped_peer = {};         // the other node of a two-node cluster, if it stopped and no leader can commit that
 
   friend bool operator==(const Conditions&, const Conditions&) = default;
 };
@@ -64,8 +64,8 @@ class Supervisor {
 
  private:
   struct Entry {
-    Plan plan;  // the latest plan
-    std::uint64_t pass = 0;  // the last pass that produced this plan
+    Plan plan;                 // the latest plan
+    std::uint64_t pass = 0;    // the last pass that produced this plan
     std::uint32_t number = 0;  // the number of the local link, which may be stopping; 0 if there is none
     WallSeconds planned_at = 0;
     bool is_removed = false;  // the entry remains only until that link has stopped
@@ -80,7 +80,7 @@ class Supervisor {
   };
   struct Running {
     std::unique_ptr<Link> link;
-    Instant due_at = kNever;  // the link's key in timers_; never later than its deadline
+    Instant due_at = kNever;         // the link's key in timers_; never later than its deadline
     std::optional<Cleanup> cleanup;  // nullopt if the link belongs to an entry
   };
 
@@ -114,7 +114,7 @@ class Supervisor {
   const NodeId self_;
   Environment environment_;
   Conditions conditions_;
-  bool has_yielded_ = false;  // set from being cut off until there is a leader again
+  bool has_yielded_ = false;                  // set from being cut off until there is a leader again
   std::optional<Instant> starts_held_until_;  // no link starts until then, because its former node may still run it
   std::multimap<Instant, Cleanup> cleanups_;  // by the time of their next attempt
   std::size_t running_cleanups_ = 0;
@@ -122,10 +122,10 @@ class Supervisor {
   std::map<std::uint32_t, Running> running_;
   std::set<std::pair<Instant, std::uint32_t>> timers_;
   std::uint32_t last_number_ = 0;
-  std::optional<Planner> planner_;  // set during a pass
+  std::optional<Planner> planner_;          // set during a pass
   broker::CatalogVersion planned_version_;  // the catalog version at the start of the last pass
   bool needs_pass_ = true;
-  std::uint64_t passes_ = 0;  // the number of completed passes
+  std::uint64_t passes_ = 0;        // the number of completed passes
   std::uint64_t awaited_pass_ = 0;  // passes up to this one start without a pause
   std::int64_t pass_units_ = 0;
   Instant next_pass_at_ = 0;

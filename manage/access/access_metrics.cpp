@@ -1,4 +1,4 @@
-// The metrics of logins, and of the limits and certificates that admit clients.
+// Metrics for authentication, and for the limits and certificates that admit clients.
 #include "manage/core/metric_table.hpp"
 
 namespace warren::manage {

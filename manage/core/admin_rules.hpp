@@ -52,7 +52,7 @@ struct AdminRules {
   bool locks_operator_policies = false;
   bool locks_members = false;
   access::LoginRules logins = {};  // a copy of the rules for clients, for operations that test authentication
-  Platform platform = {};  // for doctor's suggested fixes
+  Platform platform = {};          // for doctor's suggested fixes
 };
 
 // The rules of a node that configures none of these settings.

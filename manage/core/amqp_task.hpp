@@ -20,7 +20,7 @@ struct AmqpReply {
   amqp::MethodId id;
   std::string arguments;            // decode with amqp::decode()
   broker::MessageRef message = {};  // the body may be truncated
-  std::uint64_t body_bytes = 0;  // the body size before truncation
+  std::uint64_t body_bytes = 0;     // the body size before truncation
 };
 
 // Why the broker closed the channel or the connection.
@@ -67,10 +67,10 @@ class AmqpTask {
   static constexpr ChannelNumber kChannel = shovel::kDataChannel;
   static constexpr std::size_t kKeptBytesMax = 64 << 20;
 
-  NodeId queue_owner;  // the owner of queues that the task declares; if unset, their locator decides
+  NodeId queue_owner;                     // the owner of queues that the task declares; if unset, their locator decides
   bool is_health_check = false;           // see broker::session::SessionState::is_user
   std::size_t body_bytes_max = SIZE_MAX;  // message bodies in replies are truncated to this size
-  bool is_migration = false;  // the task publishes like broker::session::LinkRole::migration
+  bool is_migration = false;              // the task publishes like broker::session::LinkRole::migration
   // The time limit for all steps together. Like any client request, a step can wait longer than this for an
   // unresponsive node.
   std::int64_t timeout_ms = 30'000;

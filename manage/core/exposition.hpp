@@ -29,7 +29,7 @@ class Exposition {
   void write_line(std::string_view labels, double value, std::string& out) const;
 
   MetricSamples samples_;
-  std::string name_;  // the name of the metric being written
+  std::string name_;        // the name of the metric being written
   std::size_t metric_ = 0;  // the index of the next metric
   bool is_started_ = false;
   std::size_t page_ = 0;

@@ -41,7 +41,7 @@ struct TrafficCounts {
 struct PeerStats {
   std::string name;
   bool is_reachable = false;  // this node receives its heartbeats
-  bool is_stalled = false;  // the peer is reachable, but does not process what this node sends
+  bool is_stalled = false;    // the peer is reachable, but does not process what this node sends
 };
 
 // Service registry statistics. The last three fields count this node's clients; the others cover the whole cluster.
@@ -63,9 +63,9 @@ struct NodeStats {
   raft::Status controller;
   std::vector<PeerStats> peers;
   TrafficCounts traffic;
-  std::string_view endpoint = {};  // the metric registry being scraped: "aggregated", "per-object" or "detailed"
+  std::string_view endpoint = {};       // the metric registry being scraped: "aggregated", "per-object" or "detailed"
   std::size_t queues_without_node = 0;  // queues whose owner is no longer a member
-  std::size_t suspended_queues = 0;  // queues suspended with --suspend-queue
+  std::size_t suspended_queues = 0;     // queues suspended with --suspend-queue
   std::optional<RegistryStats> service_registry = {};  // nullopt if the registry is disabled
   bool has_stale_definitions = false;                  // the node withholds confirms
   std::uint64_t alarms_raised = 0;

@@ -19,7 +19,7 @@ namespace warren::manage {
 struct SamplePage {
   static constexpr std::size_t kObjectsMax = 1000;
 
-  std::string labels;  // the labels of all objects, concatenated
+  std::string labels;                     // the labels of all objects, concatenated
   std::vector<std::uint32_t> label_ends;  // for each object, where its labels end in `labels`
   std::vector<double> values;             // by object, then by metric
 

@@ -17,11 +17,11 @@ namespace warren::manage {
 enum class MetricType : std::uint8_t { counter, gauge, histogram, untyped };
 
 enum class MetricLabels : std::uint8_t {
-  object,  // the object's labels; the aggregated registry reports the sum of all objects, without labels
-  maximum,  // like `object`, but the aggregated registry reports the highest value
-  minimum,  // like `object`, but the aggregated registry reports the lowest value
-  always,  // the object's labels, in every registry
-  none,  // no labels: every registry reports the sum of all objects
+  object,    // the object's labels; the aggregated registry reports the sum of all objects, without labels
+  maximum,   // like `object`, but the aggregated registry reports the highest value
+  minimum,   // like `object`, but the aggregated registry reports the lowest value
+  always,    // the object's labels, in every registry
+  none,      // no labels: every registry reports the sum of all objects
   protocol,  // like `none`, but with the label `protocol`
 };
 
@@ -43,7 +43,7 @@ using MetricSource = std::variant<InfoLabels, SizeHistogram, MetricValue<NodeSta
 
 struct Metric {
   std::string_view family;  // the family to request from /metrics/detailed; empty if that registry omits the metric
-  std::string_view name;  // without the registry's prefix, which is not added to Erlang VM metrics
+  std::string_view name;    // without the registry's prefix, which is not added to Erlang VM metrics
   MetricType type;
   std::string_view help;
   MetricLabels labels;
@@ -54,8 +54,8 @@ struct Metric {
 };
 
 // A metric that belongs to several families has one row per family.
-std::span<const Metric> info_metrics();  // reported in every registry
-std::span<const Metric> metrics();  // metrics of this node and its objects, in scrape order
+std::span<const Metric> info_metrics();     // reported in every registry
+std::span<const Metric> metrics();          // metrics of this node and its objects, in scrape order
 std::span<const Metric> cluster_metrics();  // metrics of definitions, reported in /metrics/detailed only
 
 // ---- the groups of rows that metrics() joins, by directory ----

@@ -44,10 +44,10 @@ struct ImportFile {
   std::string json;
   std::string vhost;  // see ImportContext::only
   std::uint32_t salt = 0;
-  bool is_balanced = false;            // as in ImportContext
+  bool is_balanced = false;  // as in ImportContext
   // The file comes from load_definitions, so the changes are attributed to the broker.
   bool is_from_configuration = false;
-  bool returns_counts = false;         // as in ImportDefinitions
+  bool returns_counts = false;  // as in ImportDefinitions
 };
 
 struct StopProcess {};
@@ -101,7 +101,7 @@ struct ReadLog {
   static constexpr std::uint32_t kLinesMax = 10'000;
   static constexpr std::size_t kBytesMax = 1 << 20;  // the size limit of one reply
 
-  std::uint32_t lines = 50;  // the number of lines to read from the end of the file
+  std::uint32_t lines = 50;                  // the number of lines to read from the end of the file
   std::optional<std::uint64_t> offset = {};  // if set, read all lines from this position instead
 };
 // What GetProcessInfo asks for. The reply is a list of "name"/"value" maps for settings and environment, and a string

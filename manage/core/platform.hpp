@@ -15,7 +15,7 @@ struct Platform {
   static constexpr std::string_view kPackagedUnit = "warren";
 
   Kind kind = Kind::service;
-  std::string pod_namespace = {};  // empty if unknown
+  std::string pod_namespace = {};                 // empty if unknown
   std::string unit = std::string(kPackagedUnit);  // the systemd unit name, without ".service"
   bool is_user_unit = false;                      // the service belongs to a user's instance of systemd
 };

@@ -15,17 +15,17 @@ namespace warren::manage {
 
 enum class Severity : std::uint8_t {
   critical,  // clients are refused or blocked, or messages are unavailable
-  warning,  // messages may be lost, or one more failure would be critical
-  notice,  // may be intentional
+  warning,   // messages may be lost, or one more failure would be critical
+  notice,    // may be intentional
 };
 
 // A suggested fix for a problem.
 struct Remedy {
   std::string text;
   std::vector<std::string> commands = {};  // shell commands, to run in this order
-  std::string loss = {};  // the data that the fix destroys, if any
-  std::string node = {};  // the node on whose host the commands must run; empty for any running node
-  std::string pod_text = {};  // if not empty, replaces the text and the warrenctl commands on Kubernetes
+  std::string loss = {};                   // the data that the fix destroys, if any
+  std::string node = {};                   // the node on whose host the commands must run; empty for any running node
+  std::string pod_text = {};               // if not empty, replaces the text and the warrenctl commands on Kubernetes
 };
 
 // An object that a problem refers to and that has a page in the management UI.
@@ -45,7 +45,7 @@ void add_linked_object(std::vector<ProblemObject>& objects, ProblemObject object
 struct Problem {
   std::string text;
   std::vector<Remedy> remedies;  // the safest first
-  std::string vhost = {};  // if not empty, only users of this vhost see the problem
+  std::string vhost = {};        // if not empty, only users of this vhost see the problem
   bool is_confidential =
       false;  // visible to administrators only: quotes the log or configuration, or could help an attacker
   std::vector<ProblemObject> objects = {};  // users see only the objects in their own vhosts

@@ -25,10 +25,10 @@ namespace warren::manage {
 
 // Conditions that limit the node.
 struct NodeCondition {
-  std::string waits_for = {};  // what the broker is waiting for; empty if it runs or an operator stopped it
+  std::string waits_for = {};    // what the broker is waiting for; empty if it runs or an operator stopped it
   std::string no_majority = {};  // describes the missing members; empty if the node reaches a majority
   std::vector<NodeId> unreachable = {};
-  std::uint8_t alarms = 0;  // the cluster-wide alarms that block publishers: a set of broker::session::Alarm
+  std::uint8_t alarms = 0;         // the cluster-wide alarms that block publishers: a set of broker::session::Alarm
   bool is_decommissioned = false;  // the cluster has removed this node, whatever its catalog says
 };
 
@@ -82,7 +82,7 @@ struct TextStep {
 // Queries every shard of this node, or of all running nodes. The response names the nodes that did not answer.
 struct ShardQueryStep {
   ShardQuery query;
-  bool local_only = false;  // if false, all running nodes are queried
+  bool local_only = false;    // if false, all running nodes are queried
   bool include_down = false;  // also list queues whose node is down; cannot be combined with next_step
   // Computes the next step from the sorted rows. If null, the rows are the result.
   std::function<RequestStep(Rows rows, const JsonMap& arguments, const AdminContext& context)> next_step = {};

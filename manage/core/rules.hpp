@@ -23,7 +23,7 @@ struct ExaminedQueue {
   const broker::QueueDefinition& definition;
   const broker::Queue& queue;
   const broker::QueueTraffic* traffic;  // null if the queue has seen no messages
-  broker::StatsInterval now;  // 0 if no history is kept
+  broker::StatsInterval now;            // 0 if no history is kept
   WallSeconds now_s = 0;
   Backlog backlog = {};
   Instant now_ms = 0;

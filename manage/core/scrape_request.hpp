@@ -12,13 +12,13 @@ namespace warren::manage {
 enum class MetricRegistry : std::uint8_t {
   aggregated,  // sums over all objects of the node
   per_object,  // a series for each object
-  detailed,  // a series for each object, for the requested families only
+  detailed,    // a series for each object, for the requested families only
 };
 
 struct ScrapeRequest {
   MetricRegistry registry = MetricRegistry::aggregated;
   std::vector<std::string> families = {};  // the families to report; detailed registry only
-  std::vector<std::string> vhosts = {};  // detailed registry only: the vhosts to report, or empty for all
+  std::vector<std::string> vhosts = {};    // detailed registry only: the vhosts to report, or empty for all
 
   bool wants_family(std::string_view family) const;
   bool wants_vhost(std::string_view vhost) const;

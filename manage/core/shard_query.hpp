@@ -38,7 +38,7 @@ enum class QueryKind : std::uint8_t {
   exchange_counts,
   history_reset,
   browsing,    // one row with the messages of `queue` that `messages` selects
-  job_start,  // starts a job on the selected messages; returns its row, or a row with kQueryError
+  job_start,   // starts a job on the selected messages; returns its row, or a row with kQueryError
   job_cancel,  // cancels the job of `queue`, and returns its row
   jobs,        // a row for each queue's last job
   problems,    // see manage/core/problem.hpp
@@ -49,7 +49,7 @@ enum class QueryKind : std::uint8_t {
   federation_links,
   migrations,
   link_restart,  // restarts the shovel or link whose id is `name`, and returns a row for it
-  secrets,  // a row for each member, including stopped ones; see secret_cells()
+  secrets,       // a row for each member, including stopped ones; see secret_cells()
   backups,       // a row for each backup in the node's backup.directory
   // Answered by the shards. The enum values are sent between nodes, so add new kinds at the end.
   empty_queues,  // a row (id in kEmptyQueue) for each queue that the node owns and knows to be empty
@@ -102,8 +102,8 @@ struct MessageQuery {
   Position after_position = 0;  // 0 starts at the head of the queue
 
   // For `browsing`.
-  std::uint32_t payload_bytes = 0;  // longer bodies are truncated
-  std::uint64_t from_offset = 0;  // streams only
+  std::uint32_t payload_bytes = 0;    // longer bodies are truncated
+  std::uint64_t from_offset = 0;      // streams only
   std::uint64_t arrived_since_s = 0;  // streams only; Unix time
 
   // For `job_start`.
@@ -139,12 +139,12 @@ inline constexpr std::string_view kQueryError = "query_error";
 
 struct ShardQuery {
   QueryKind kind = QueryKind::queues;
-  std::string vhost;  // empty for all vhosts
+  std::string vhost;                 // empty for all vhosts
   std::vector<std::string> columns;  // existing columns only
   std::vector<QueueTransfer> transfers = {};
-  QueueId queue = {};  // the queue to verify; also restricts `consumers` and `problems` to one queue if set
+  QueueId queue = {};            // the queue to verify; also restricts `consumers` and `problems` to one queue if set
   std::uint32_t timeout_ms = 0;  // time limit of a comparison or of browsing
-  std::string name = {};  // if not empty, only the queue or connection with this name
+  std::string name = {};         // if not empty, only the queue or connection with this name
   // If not empty, only the connections or totals of this account (access::Principal). For `job_start`, the job's
   // author.
   std::string user = {};
@@ -201,7 +201,7 @@ inline constexpr std::string_view kActiveConsumer = "active_consumer";
 
 struct Row {
   std::string sort_key;
-  JsonMap cells;         // by column, in the requested order
+  JsonMap cells;  // by column, in the requested order
 };
 using Rows = std::vector<Row>;
 

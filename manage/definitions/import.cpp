@@ -46,7 +46,7 @@ constexpr std::string_view kReservedName = "names that begin with 'amq.' are res
 constexpr std::string_view kRepeated = "it occurs more than once in the file";
 constexpr const char* kExistsOtherwise = "it exists with other properties, and stays as it is: ";
 
-// A later version of RabbitMQ may have further limits, which must not be dropped in silence.
+// A later version of RabbitMQ may define further limits, which must not be dropped silently.
 void refuse_other_limits(ObjectReader& object, const JsonValue& limits, std::string_view second_key) {
   if (!limits.is_object()) return;
   for (const auto& [key, value] : limits.get_object())

@@ -48,7 +48,7 @@ struct ImportContext {
   std::string_view user = {};  // the HTTP API user, if any, who is granted all permissions in new vhosts
   // If null, registry definitions are not checked against state or limits.
   const registry::Registry* node_registry = nullptr;
-  bool is_balanced = false;                           // see ImportCommand
+  bool is_balanced = false;  // see ImportCommand
   const AdminRules& rules = kNoAdminRules;
   InvalidHandler on_invalid = {};  // if set, called for every invalid definition; the commands must then not be used
 };

@@ -19,7 +19,7 @@ using QueryParameters = std::map<std::string, std::string, std::less<>>;
 // The sender of the request, and what that user may see. Set by authorize() (access.hpp).
 struct ApiCaller {
   std::string user;
-  bool sees_all_clients = false;                     // otherwise only the user's own connections
+  bool sees_all_clients = false;  // otherwise only the user's own connections
   // The visible vhosts, or nullopt for all; if the path names a vhost, at most that one.
   std::optional<std::set<std::string>> vhosts = {};
   // The backend that authenticated the user; users of two backends may share a name.
@@ -29,16 +29,16 @@ struct ApiCaller {
 struct ApiRequest {
   const Route* route = nullptr;
   JsonMap path = {};            // the arguments in the path
-  QueryParameters query = {};  // the parameters after '?'
+  QueryParameters query = {};   // the parameters after '?'
   std::string query_text = {};  // the raw query string, for parameters that occur several times
   JsonMap body = {};
-  std::string text = {};  // the raw body, for routes that take text instead of a JSON object
-  std::string vhost = {};  // from the x-vhost header: if not empty, lists show only this vhost
+  std::string text = {};     // the raw body, for routes that take text instead of a JSON object
+  std::string vhost = {};    // from the x-vhost header: if not empty, lists show only this vhost
   RequestUserPtr user = {};  // null before authentication
   ApiCaller caller = {};
-  WallSeconds now_s = 0;  // when the request arrived
+  WallSeconds now_s = 0;                     // when the request arrived
   bool existed = false;                      // the object of a PUT exists already
-  bool creates_only = false;  // "If-None-Match: *" was sent: a PUT must not replace an object
+  bool creates_only = false;                 // "If-None-Match: *" was sent: a PUT must not replace an object
   std::optional<HttpResponse> refusal = {};  // set if the user may not make this request
   std::string login_token = {};              // for Route::issues_token, if the request has a password
   WallSeconds login_end_s = 0;  // when the request's login cookie expires; 0 if the request used a password

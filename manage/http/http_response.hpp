@@ -12,15 +12,15 @@ namespace warren::manage {
 
 struct HttpResponse {
   unsigned status = 200;
-  std::string body = {};  // JSON, or empty
+  std::string body = {};   // JSON, or empty
   std::string allow = {};  // the Allow header, for status 405 and OPTIONS
   // The URL of a created object or a redirect; relative to the request unless it starts with '/'.
   std::string location = {};
   std::string_view content_type = "application/json";
   bool asks_for_login = false;  // makes a browser prompt for a user name and password
-  std::string file_name = {};  // if not empty, a browser saves the body under this name instead of showing it
-  bool is_immutable = false;  // browsers may cache the response indefinitely
-  std::string unanswered = {};                  // "a@h, b@h": nodes whose rows are missing from the body
+  std::string file_name = {};   // if not empty, a browser saves the body under this name instead of showing it
+  bool is_immutable = false;    // browsers may cache the response indefinitely
+  std::string unanswered = {};  // "a@h, b@h": nodes whose rows are missing from the body
   // Replaces `body` for a long list, so that its whole text is never in memory.
   std::shared_ptr<JsonList> long_list = {};
   std::optional<std::string> login_token = {};  // replaces the browser's login cookie; an empty one removes it

@@ -42,7 +42,7 @@ HttpResponse respond_text(const ApiRequest& request, const AdminResult& result);
 HttpResponse respond_definitions(const ApiRequest& request, const AdminResult& result);
 // Responds with status 204 or, for a browser's form, with a redirect to the URL in the field `redirect`.
 HttpResponse respond_import(const ApiRequest& request, const AdminResult& result);
-// Responds with status 204, ignoring the result's value.
+// Responds with status 204 on success, ignoring the result's value.
 HttpResponse respond_done(const ApiRequest& request, const AdminResult& result);
 // Like respond_object(), but with all columns, empty strings instead of null, and status 401 for another user's
 // connection.

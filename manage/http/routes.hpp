@@ -27,7 +27,7 @@ struct Route {
   // If set, runs instead of the handler, with access to the whole request. Long listings (lists/) use this to build
   // only the rows that the path and page select.
   RequestStep (*list)(const ApiRequest&, const AdminContext&) = nullptr;
-  std::string_view preset = {};  // arguments that the route fixes, as a query string
+  std::string_view preset = {};    // arguments that the route fixes, as a query string
   std::string_view defaults = {};  // default values of absent arguments, as JSON
   // The argument that receives the raw body; if empty, the body is a JSON object of arguments.
   std::string_view body_argument = {};
@@ -35,11 +35,11 @@ struct Route {
   bool is_strict = false;  // rejects unknown names in the body and query, so that a mistyped filter is not ignored
   bool is_open_to_monitors = false;  // the `monitoring` tag grants access without permissions in the path's vhost
   HttpResponse (*without_vhost)() = nullptr;  // the response if the path's vhost does not exist; if null, status 404
-  std::string_view absent_reason = {};  // the reason of a 404 response to POST; if empty, the error's message
+  std::string_view absent_reason = {};        // the reason of a 404 response to POST; if empty, the error's message
   bool issues_token = false;                  // see ApiRequest::login_token
-  bool ends_login = false;  // ends the login that ApiRequest::login_end_s identifies
-  bool runs_on_node = false;  // the command runs on the member {node}, with only the preset arguments
-  std::string_view id = {};  // the OpenAPI operationId; if empty, derived from the operation and path
+  bool ends_login = false;                    // ends the login that ApiRequest::login_end_s identifies
+  bool runs_on_node = false;                  // the command runs on the member {node}, with only the preset arguments
+  std::string_view id = {};                   // the OpenAPI operationId; if empty, derived from the operation and path
   const Operation* operation = nullptr;       // set by routes_of()
 };
 

@@ -34,7 +34,7 @@ bool parse_age(std::string_view text, WallSeconds now_s, std::uint64_t& time_s) 
   return true;
 }
 
-// "level.position"
+// Parses a cursor of the form "priority.position".
 bool parse_cursor(std::string_view text, MessageQuery& query) {
   const std::size_t dot = text.find('.');
   return dot != text.npos && parse_whole(text.substr(0, dot), query.after_priority) &&

@@ -101,7 +101,7 @@ AdminResult was_received(const AmqpReplies& replies, const JsonMap&) {
 // consumers.
 RequestStep check_aliveness(const JsonMap& arguments, const AdminContext&) {
   AmqpStep step{{}, vhost_in(arguments), was_received};
-  // A health check must answer before its prober gives up, also if a node falls silent just now.
+  // A health check must answer before its caller times out, even if a node has just become unresponsive.
   step.task.timeout_ms = 5000;
   step.task.is_health_check = true;
   step.task.step().send(amqp::QueueDeclare{.queue = kAlivenessQueue});

@@ -11,9 +11,9 @@ namespace warren::manage {
 
 struct RouteQuestion {
   std::string_view routing_key;
-  amqp::Table headers = {};  // must be encodable; CC and BCC add routing keys
+  amqp::Table headers = {};     // must be encodable; CC and BCC add routing keys
   std::string_view queue = {};  // if not empty, bindings to other queues are omitted
-  NodeId node = {};  // the node to which the publisher is connected
+  NodeId node = {};             // the node to which the publisher is connected
   std::uint64_t seed = 0;       // for exchanges that choose at random
 };
 

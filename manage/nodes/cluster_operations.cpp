@@ -106,7 +106,7 @@ RequestStep reset_node(const JsonMap& arguments, const AdminContext&) {
   return command_step(cluster::Reset{kForce, accepts_loss(arguments)});
 }
 
-// Without this option the node rejects operations that would destroy messages without another copy.
+// Without this option, the node rejects operations that would destroy the only replica of any messages.
 constexpr Option kAcceptLoss{.name = "accept_loss", .meaning = "destroy messages that exist only on that node"};
 // warrenctl uses this itself, if the node is not running.
 constexpr Option kDataDirectory{.name = "data_dir",

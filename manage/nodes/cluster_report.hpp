@@ -16,17 +16,17 @@ struct NodeQueues {
   // The queues that the node owns, by what happens to them when it stops.
   std::size_t failing_over = 0;          // an in-sync mirror takes over
   std::size_t truncated = 0;             // a mirror that is not in sync may take over
-  std::size_t unavailable = 0;  // unavailable until the node returns
-  std::size_t deleted = 0;  // transient and exclusive queues
-  std::size_t paused = 0;  // the remaining members do not form a majority
+  std::size_t unavailable = 0;           // unavailable until the node returns
+  std::size_t deleted = 0;               // transient and exclusive queues
+  std::size_t paused = 0;                // the remaining members do not form a majority
   std::size_t incomplete_elsewhere = 0;  // owned queues of which no other node stores all messages
 
   std::size_t mirrors = 0;
   std::size_t mirrors_in_sync = 0;
-  std::size_t members = 0;  // replicas of queues with members; they remain members while the node is down
-  std::size_t only_mirrors = 0;  // mirrors that are their queue's only in-sync mirror
+  std::size_t members = 0;         // replicas of queues with members; they remain members while the node is down
+  std::size_t only_mirrors = 0;    // mirrors that are their queue's only in-sync mirror
   std::size_t needed_members = 0;  // mirrors without which their queues have no majority
-  std::size_t last_replicas = 0;  // unmerged replicas that may hold messages which their queues lost to damage
+  std::size_t last_replicas = 0;   // unmerged replicas that may hold messages which their queues lost to damage
 
   // The first few of the queues that make the node unsafe to stop, as queue_phrase() names them.
   std::vector<std::string> at_risk;

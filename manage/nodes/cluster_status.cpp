@@ -93,8 +93,8 @@ ClusterStatus cluster_status(const cluster::MembershipView& view, bool lost_majo
   view.catalog().for_each_node([&](const broker::NodeDefinition& node) {
     MemberStatus member = status_of(view, node);
     member.outlook_without = shape.without(node.id).best_outlook();
-    // Scripts take it for a promise that this node works alone when the other one of two is no longer listed as
-    // running. So an unresponsive partner stays listed until this node has given it up, as in RabbitMQ.
+    // When its partner in a two-node cluster is no longer listed as running, scripts assume that this node works alone.
+    // So, as in RabbitMQ, an unresponsive partner stays listed until this node considers it failed.
     const bool is_awaited_partner = member.is_awaited && continues_alone(status.outlook);
     if (contains(missing, node.id) && !is_awaited_partner) member.running = false;
     status.members.push_back(std::move(member));

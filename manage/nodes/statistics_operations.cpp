@@ -236,7 +236,7 @@ RequestStep reset_statistics(const JsonMap& arguments, const AdminContext& conte
   return step;
 }
 
-// ---- logins ----
+// ---- authentication ----
 
 // Adds the counters of the node's shards.
 RequestStep add_attempts(const Rows& rows, const JsonMap& arguments, const AdminContext&) {

@@ -74,8 +74,8 @@ std::vector<std::string> waits_of(const PlanPreview& preview, const AdminContext
   return waits;
 }
 
-// The preview counts a move as complete. But its source may have the only complete copy, and must not look empty.
-// It also owns the queue until the end, as every other listing says.
+// The preview counts a move as complete. But its source may hold the only complete replica, and must not look empty.
+// The source also owns the queue until the move ends, as every other listing says.
 std::vector<Share> shares_with_sources(const PlanPreview& preview, const broker::Catalog& catalog) {
   std::vector<Share> shares = preview.shares_before;
   for (const QueueId id : preview.moving) {

@@ -45,7 +45,7 @@ RequestStep preview_plan(cluster::LayoutRequest request, const AdminContext& con
 // Disk usage, which the catalog does not record. Queues and nodes that did not answer are missing.
 struct DiskUse {
   std::map<QueueId, std::uint64_t> queue_bytes;  // the size of one replica; empty queues are omitted
-  std::map<NodeId, std::uint64_t> room_bytes;  // space left before the node's disk alarm
+  std::map<NodeId, std::uint64_t> room_bytes;    // space left before the node's disk alarm
 
   // The largest queues, in ascending order (broker::RebalanceDefinition).
   std::vector<QueueId> large_queues() const;

@@ -13,7 +13,7 @@ enum class FieldKind : std::uint8_t {
   integer,
   number,
   integer_or_text,  // a number, or a string if the number is unknown, as in RabbitMQ
-  texts,  // a list of strings
+  texts,            // a list of strings
   object,
   json,  // any value
 };
@@ -29,7 +29,7 @@ struct FieldType {
 // that its errors can use RabbitMQ's wording.
 struct AcceptedValues {
   std::optional<FieldKind> kind = {};  // if unset, derived from the ValueType
-  std::string_view words = {};  // the accepted strings, separated by commas; empty for any string
+  std::string_view words = {};         // the accepted strings, separated by commas; empty for any string
   std::optional<std::int64_t> least = {};
   std::optional<std::int64_t> most = {};
 };

@@ -28,7 +28,7 @@ enum class Adds : std::uint8_t { nothing, definitions, messages };
 enum class ResultShape : std::uint8_t {
   nothing,         // null
   text,            // text
-  report,  // a map with human-readable text in "message"; warrenctl fails if it contains "failed": true
+  report,          // a map with human-readable text in "message"; warrenctl fails if it contains "failed": true
   job,             // a row of list_message_jobs; warrenctl waits for the end of the job
   rows,            // a list of maps with the requested columns
   tables,          // a map from titles to such lists
@@ -44,8 +44,8 @@ enum class ValueType : std::uint8_t {
   text,     // numbers and booleans become text
   boolean,  // also the type of every option that takes no value
   integer,  // 64 bits
-  list,  // strings; "a, b" converts to two. Also the type of every Presence::rest argument
-  object,  // an empty list or string converts to an empty object
+  list,     // strings; "a, b" converts to two. Also the type of every Presence::rest argument
+  object,   // an empty list or string converts to an empty object
   json,     // any value; a word of the command line must be JSON
   any,      // any value; a word of the command line that is not JSON stays text
 };
@@ -59,8 +59,8 @@ struct Argument {
 };
 
 struct Option {
-  std::string_view name;  // as spelled in requests; the command line uses '-' instead of '_'
-  char letter = 0;  // the short option, or 0
+  std::string_view name;        // as spelled in requests; the command line uses '-' instead of '_'
+  char letter = 0;              // the short option, or 0
   std::string_view value = {};  // the name of the option's value; empty for a flag
   std::string_view meaning = {};
   ValueType type = ValueType::text;
@@ -78,7 +78,7 @@ struct ColumnSpec {
       : name(column), field(api_field), convert(to_field) {}
 
   std::string_view name;
-  std::string_view field;  // the API field, where "a.b" is b inside the object a; empty if the API omits the column
+  std::string_view field;     // the API field, where "a.b" is b inside the object a; empty if the API omits the column
   Convert convert = nullptr;  // if null, the field is the cell's value unchanged
   bool is_in_command = true;
   bool omits_null = false;  // the field is left out if its value is null
@@ -143,7 +143,7 @@ struct Operation {
   std::initializer_list<Argument> arguments = {};
   std::initializer_list<Option> options = {};
   bool takes_vhost = false;  // takes an argument "vhost", which defaults to "/"
-  bool is_command = true;  // if false, the operation is available only through its HTTP routes
+  bool is_command = true;    // if false, the operation is available only through its HTTP routes
   AppState app = AppState::running;
   ResultShape shape = ResultShape::nothing;
   std::string_view banner = {};  // {name} is replaced with that argument, {node} with the node's name

@@ -30,8 +30,8 @@ inline constexpr std::string_view kHealthy = kHealthNames[0];
 
 // The duration of a stall, in which a shard's thread processed no input, broken down by cause.
 struct StallTimes {
-  std::int64_t step_ms = 0;  // computing, or waiting for another thread
-  std::int64_t file_ms = 0;  // waiting for a disk
+  std::int64_t step_ms = 0;         // computing, or waiting for another thread
+  std::int64_t file_ms = 0;         // waiting for a disk
   std::int64_t unscheduled_ms = 0;  // not scheduled on a core, or the process was paused
 
   std::int64_t total_ms() const { return step_ms + file_ms + unscheduled_ms; }
@@ -57,17 +57,17 @@ struct MemberStatus {
   std::string kind;  // "disc", "ram", "witness"
   bool running = false;
   bool draining = false;
-  std::string version;  // empty if unknown
-  std::vector<Listener> listeners;        // for running members whose listeners are known
-  std::vector<std::string> alarms;        // "memory", "disk", ...
-  std::vector<std::string> cannot_see;    // running members without a connection to this one
-  bool is_reachable = false;              // the responding node receives its heartbeats
+  std::string version;                  // empty if unknown
+  std::vector<Listener> listeners;      // for running members whose listeners are known
+  std::vector<std::string> alarms;      // "memory", "disk", ...
+  std::vector<std::string> cannot_see;  // running members without a connection to this one
+  bool is_reachable = false;            // the responding node receives its heartbeats
   // The members whose heartbeats this member receives; empty if it is unreachable.
   std::vector<std::string> reaches = {};
   std::string refusal = {};  // why this member and the responding node refuse to connect although both run, if they do
-  std::string_view health = kHealthy;                              // one of kHealthNames
-  std::uint32_t sync_latency_us = 0;  // see cluster::DiskStatus; 0 if unknown
-  bool is_awaited = false;  // the member is unreachable, but not considered failed yet
+  std::string_view health = kHealthy;  // one of kHealthNames
+  std::uint32_t sync_latency_us = 0;   // see cluster::DiskStatus; 0 if unknown
+  bool is_awaited = false;             // the member is unreachable, but not considered failed yet
   cluster::Outlook outlook_without = cluster::Outlook::continues;  // what happens to the others if this member fails
 };
 
@@ -76,17 +76,17 @@ struct ClusterStatus {
   std::string node;    // the responding node
   std::string leader;  // the controller's leader, as far as the responding node knows; may be empty
   std::vector<MemberStatus> members;
-  std::string waits_for = {};  // why the responding node does not serve clients yet; empty if it does
+  std::string waits_for = {};    // why the responding node does not serve clients yet; empty if it does
   std::string no_majority = {};  // describes the missing members; empty if the responding node reaches a majority
   // The reachable node on which force_boot loses least; empty if none stores the definitions.
   std::string most_current = {};
   std::size_t target_group_size = 0;  // the setting of the responding node; see cluster::PlacementSettings
-  bool restores_members = true;  // the responding node's is_automatic setting
+  bool restores_members = true;       // the responding node's is_automatic setting
   FeatureLevel feature_level = kFirstFeatureLevel;  // the committed level
   // The members whose feature level is lower than another member's, which keeps the cluster's level from rising.
   std::vector<std::string> outdated_members = {};
   broker::ClusterMode cluster_mode = broker::ClusterMode::majority;  // as the responding node sees it
-  cluster::Outlook outlook = cluster::Outlook::continues;  // as the responding node sees it
+  cluster::Outlook outlook = cluster::Outlook::continues;            // as the responding node sees it
   bool is_needed_for_majority = false;  // refers to the responding node; see ClusterShape::needs_for_majority()
 };
 
@@ -127,24 +127,24 @@ struct LoggedProblem {
 // The cluster secrets that a process accepts, by their fingerprints.
 struct SecretStatus {
   std::string first = {};
-  std::string second = {};  // empty if there is only one secret
+  std::string second = {};       // empty if there is only one secret
   bool is_file_changed = false;  // the file is valid, and differs from these secrets
-  std::string file_error = {};  // empty if the file is valid
-  bool is_short = false;  // one of the secrets is short enough to be guessed
+  std::string file_error = {};   // empty if the file is valid
+  bool is_short = false;         // one of the secrets is short enough to be guessed
 };
 
 // Settings of external backends that allow more than operators usually intend.
 struct LoginRisks {
   std::vector<std::string> unprotected_backends = {};  // remote backends without TLS or certificate verification
-  bool has_unrestricted_ldap = false;  // every LDAP user has all permissions
+  bool has_unrestricted_ldap = false;                  // every LDAP user has all permissions
 };
 
 // Facts about a process that only `doctor` needs.
 struct ProcessFindings {
   std::vector<LoggedProblem> logged = {};
-  std::string configuration_error = {};  // the error in the current configuration files; empty if they are valid
-  std::set<std::string> loopback_users = {};      // may log in only from the node's host
-  std::vector<std::string> stalled_peers = {};    // reachable nodes that do not process what this one sends
+  std::string configuration_error = {};         // the error in the current configuration files; empty if they are valid
+  std::set<std::string> loopback_users = {};    // may log in only from the node's host
+  std::vector<std::string> stalled_peers = {};  // reachable nodes that do not process what this one sends
   std::vector<std::string> seeds_elsewhere = {};  // seed nodes that are in another cluster
   SecretStatus secrets = {};
   std::uint64_t vhost_definition_bytes_max = 0;  // see cluster::DefinitionLimits; 0 for no limit
@@ -169,8 +169,8 @@ struct BackupStatus {
   std::string directory;
   std::int64_t interval_s = 0;
   std::optional<std::int64_t> newest_s = {};  // Unix time at which this cluster's newest complete backup began
-  std::string last_error = {};  // the error of the last attempt; empty if it succeeded
-  std::string of_other_cluster = {};  // the name of the newest backup that belongs to another cluster, if any
+  std::string last_error = {};                // the error of the last attempt; empty if it succeeded
+  std::string of_other_cluster = {};          // the name of the newest backup that belongs to another cluster, if any
 };
 
 // An external authentication backend, as one node sees it. The counters are cumulative since the process started.
@@ -179,11 +179,11 @@ struct BackendStatus {
   std::uint64_t granted = 0;
   std::uint64_t refused = 0;
   std::uint64_t failed = 0;
-  std::uint64_t dropped = 0;  // requests never sent, because they waited too long or too many were waiting
+  std::uint64_t dropped = 0;     // requests never sent, because they waited too long or too many were waiting
   std::uint64_t cache_hits = 0;  // requests answered from the cache
-  std::uint64_t time_ms = 0;  // total response time
-  std::uint64_t waiting = 0;  // requests currently queued or in progress
-  std::string last_error = {};  // empty if the backend has answered since its last error
+  std::uint64_t time_ms = 0;     // total response time
+  std::uint64_t waiting = 0;     // requests currently queued or in progress
+  std::string last_error = {};   // empty if the backend has answered since its last error
 };
 
 struct ProcessStatus {
@@ -194,12 +194,12 @@ struct ProcessStatus {
   bool app_running = false;
   std::string waits_for = {};  // why the node does not serve clients yet; empty if it does
   bool is_joining = false;     // see cluster::MembershipView
-  bool paused = false;  // paused by pause-minority
+  bool paused = false;         // paused by pause-minority
   bool forces_boot = false;    // RABBITMQ_FORCE_BOOT is set
   bool draining = false;
   std::string data_directory;
   std::string config_file;  // empty if there is none
-  std::string log_file;  // empty if the node logs to standard output
+  std::string log_file;     // empty if the node logs to standard output
   std::vector<std::string> alarms;
   std::uint64_t memory_used_bytes = 0;  // memory used by messages
   // The process's resident memory, which the memory alarm compares with the limit.
@@ -231,8 +231,8 @@ struct ProcessStatus {
   std::uint64_t registry_connections = 0;
   std::uint64_t registry_connection_limit = 0;  // 0 if the registry is disabled
   std::string_view health = kHealthy;           // one of kHealthNames
-  std::uint32_t sync_latency_us = 0;  // see cluster::DiskStatus; 0 if there was no recent fsync
-  std::optional<DamageCounts> damage = {};  // nullopt unless every shard has reported
+  std::uint32_t sync_latency_us = 0;            // see cluster::DiskStatus; 0 if there was no recent fsync
+  std::optional<DamageCounts> damage = {};      // nullopt unless every shard has reported
   StallCounts stalls = {};
   std::optional<BackupStatus> backups = {};  // nullopt if the node makes no scheduled backups
 };

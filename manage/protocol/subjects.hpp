@@ -10,7 +10,7 @@ namespace warren::manage {
 struct HelpSubject {
   std::string_view name;  // the topic for `help NAME`; must differ from every command name
   std::string_view title;
-  std::string_view examples;  // one example line per command, each beginning with the command's name
+  std::string_view examples;          // one example line per command, each beginning with the command's name
   std::string_view routes_only = {};  // the names of operations that are not commands, one per line
 
   // Returns the names of the subject's commands, in the order of the examples.

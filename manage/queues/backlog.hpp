@@ -24,9 +24,9 @@ struct Backlog {
   std::optional<std::int64_t> time_to_empty_s = {};
   std::optional<std::int64_t> time_to_full_s = {};
   bool is_full = false;     // a length limit leaves no room for another message
-  bool is_retry = false;  // a retry queue: it has had no consumer, and its messages expire to a dead letter exchange
+  bool is_retry = false;    // a retry queue: it has had no consumer, and its messages expire to a dead letter exchange
   bool is_growing = false;  // the queue is growing and its oldest message has waited long; false for retry queues
-  bool is_unread = false;  // messages have waited long and no client has asked for one; false for retry queues
+  bool is_unread = false;   // messages have waited long and no client has asked for one; false for retry queues
   bool is_stalled = false;  // messages are ready, but the consumers have taken none for a long time
   bool is_throttled = false;  // a pause or the rate limit holds messages back; excludes the three above
 };

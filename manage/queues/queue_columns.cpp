@@ -167,7 +167,7 @@ std::optional<TextList> in_sync_nodes(const QueueListing& listing) {
   return names_of_mirrors(listing, mirrors_shown_in_sync(listing.catalog, listing.definition));
 }
 
-// Null if the queue has no retained copies.
+// Null if the queue has no retained replicas.
 std::optional<TextList> retained_nodes(const QueueListing& listing) {
   if (listing.definition.retained->empty()) return {};
   TextList names;
@@ -198,8 +198,8 @@ std::optional<std::uint64_t> replicas_wanted(const QueueListing& listing) {
   return replicas_by_policy(listing);
 }
 
-// Wanted copies that do not exist, are not in sync, or are on a node that is down. Null if the queue is not replicated,
-// unless its only copy is missing.
+// Counts the desired replicas that do not exist, are not in sync, or are on a node that is down. Null if the queue is
+// not replicated, unless its only replica is missing.
 std::optional<std::int64_t> replicas_missing(const QueueListing& listing) {
   const broker::QueueDefinition& queue = listing.definition;
   const auto is_online = [&](NodeId node) { return listing.catalog.node_reachable(node); };

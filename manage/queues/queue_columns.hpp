@@ -15,17 +15,17 @@ namespace warren::manage {
 
 // The data from which a cell is computed.
 enum class CellSource : std::uint8_t {
-  catalog,  // known on every node, so the HTTP API need not query the owner
-  owner,  // known only to the owner; QueueListing's pointers are null if the owner does not answer
+  catalog,    // known on every node, so the HTTP API need not query the owner
+  owner,      // known only to the owner; QueueListing's pointers are null if the owner does not answer
   breakdown,  // like `owner`, but also needs QueueListing::breakdown, which visits all unacked messages
 };
 
 // How the cells of the partitions become the cell of their queue.
 enum class PartitionMerge : std::uint8_t {
   first,       // the cell of the partition with the lowest number
-  sum,  // the sum, including samples and the counters inside an object
-  minimum,  // the minimum of the non-null cells
-  maximum,  // the maximum of numeric cells
+  sum,         // the sum, including samples and the counters inside an object
+  minimum,     // the minimum of the non-null cells
+  maximum,     // the maximum of numeric cells
   slowest,     // the maximum; null if any cell is
   idle_since,  // the latest time; null if any partition is in use
   state,       // "degraded" if only some partitions are in a minority
@@ -35,12 +35,12 @@ enum class PartitionMerge : std::uint8_t {
 // cell is a number, and needs neither QueueListing::queue nor the breakdown, which a scrape does not provide.
 struct ColumnMetric {
   std::string_view family = {};  // as in Metric
-  std::string_view name = {};  // empty if the column has no metric
+  std::string_view name = {};    // empty if the column has no metric
   std::string_view help = {};
   MetricType type = MetricType::gauge;
   MetricLabels labels = MetricLabels::object;  // with any other value, a queue whose cell is null has no sample
   MetricValue<NodeStats> total = nullptr;      // as in Metric; a counter needs it
-  std::string_view second_family = {};  // empty if the metric belongs to one family only
+  std::string_view second_family = {};         // empty if the metric belongs to one family only
   // A scrape orders metrics by ascending rank, and then by row order.
   int rank = std::numeric_limits<int>::max();
 };

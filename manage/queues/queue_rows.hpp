@@ -43,12 +43,12 @@ struct QueueListing {
   bool unreachable = false;
   const broker::QueueTraffic* traffic = nullptr;  // null if the queue has seen no messages
   SampleRanges samples = {};
-  const broker::Queue* queue = nullptr;  // null if the queue is not on this shard
+  const broker::Queue* queue = nullptr;     // null if the queue is not on this shard
   broker::MessageBreakdown breakdown = {};  // filled only if needs_breakdown()
   LastUse use = {};
   std::vector<ReplicaProgress> replicas = {};              // for the column kMemberProgress; the owner comes first
   broker::QueuePhase phase = broker::QueuePhase::serving;  // valid only if `stats` is set
-  Backlog backlog = {};  // valid only if `stats` is set
+  Backlog backlog = {};                                    // valid only if `stats` is set
   std::vector<CatchUpProgress> catch_ups = {};             // for the column kCatchUps
 };
 

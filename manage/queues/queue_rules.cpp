@@ -315,7 +315,7 @@ ProblemObject object_of(const broker::Catalog& catalog, const broker::QueueDefin
 
 namespace {
 
-// The owner merges a copy by itself as soon as it can reach its node.
+// The owner merges a retained replica automatically as soon as it can reach that replica's node.
 void find_unmerged_replicas(const ExaminedQueue& examined, ProblemList& problems) {
   const broker::RetainedReplicas& retained = *examined.definition.retained;
   for (const NodeId node : retained.protected_nodes()) {

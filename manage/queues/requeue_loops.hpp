@@ -36,7 +36,7 @@ class RequeueLoops {
   static constexpr std::size_t kConsumersMax = 3;
 
   struct Consumer {
-    std::string label;  // human-readable
+    std::string label;       // human-readable
     std::string connection;  // the connection's name in the HTTP API
   };
 

@@ -41,7 +41,7 @@ class StalledConsumers {
     std::string name;  // human-readable
     std::string pid;
     std::int64_t messages = 0;
-    std::int64_t oldest_s = 0;  // the age of the oldest unacked delivery
+    std::int64_t oldest_s = 0;    // the age of the oldest unacked delivery
     std::string connection = {};  // the connection's name in the HTTP API
   };
   struct Finding {

@@ -14,12 +14,12 @@ namespace warren::manage {
 // The form of a route's response body for status 200.
 enum class BodyForm : std::uint8_t {
   paged_list,    // objects with the fields of the columns; with the parameter `page`, one page of them
-  list,  // such objects, without pagination
+  list,          // such objects, without pagination
   object,        // one such object
   whole_object,  // one such object, on which the parameter `columns` has no effect
   rows,          // the rows of the handler, with the names of the columns
   row,           // one such row
-  health,  // the result of a health check
+  health,        // the result of a health check
   unknown,       // any JSON
 };
 BodyForm body_form(const Route& route);

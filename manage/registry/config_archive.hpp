@@ -20,7 +20,7 @@ inline constexpr std::size_t kArchiveFilesMax = 20'000;
 inline constexpr std::size_t kArchiveBytesMax = 32 << 20;
 
 struct ConfigArchive {
-  std::vector<registry::Value> values = {};  // without vhosts and checksums; the content is UTF-8
+  std::vector<registry::Value> values = {};   // without vhosts and checksums; the content is UTF-8
   std::vector<std::string> other_files = {};  // the names of files that are not configuration values
 };
 

@@ -96,8 +96,9 @@ RequestStep check_critical(const JsonMap&, const AdminContext& context) {
                   });
 }
 
-// Whether the node is about to get a copy that the queue needs in order to survive one more failure. A copy that cannot
-// come, because a node is down or waits for an operator, does not count: a script would wait for it in vain.
+// Whether the node is about to receive a replica that the queue needs to survive one more failure. A replica that
+// cannot be created, because a node is down or waits for an operator, does not count: a script would wait for it in
+// vain.
 bool is_repairing(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
                   const broker::NodeDefinition& node, const ClusterStatus& settings) {
   if (!catalog.node_reachable(node.id) || !catalog.node_reachable(queue.owner)) return false;

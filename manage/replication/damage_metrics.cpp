@@ -1,4 +1,4 @@
-// The metrics of damaged data, and of its repair from other copies.
+// Metrics for damaged data, and for its repair from other replicas.
 #include "manage/core/metric_table.hpp"
 
 namespace warren::manage {

@@ -1,4 +1,4 @@
-// Problems of damaged data, and of copies of queues that may not serve yet.
+// Doctor rules for damaged data, and for replicas that may not serve yet.
 #include <fmt/format.h>
 
 #include <utility>

@@ -13,7 +13,7 @@
 namespace warren::manage {
 namespace {
 
-// The nodes with a copy that cannot confirm a message, in the order of their names.
+// Returns the nodes whose replicas cannot confirm a message, sorted by name.
 struct AbsentReplicas {
   std::vector<std::string_view> down;
   std::vector<std::string_view> behind;  // online, and not in sync

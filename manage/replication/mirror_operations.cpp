@@ -151,8 +151,8 @@ std::optional<AdminError> check_transferable(const JsonMap& arguments, const Adm
       "not_found");
 }
 
-// The node has no copy that is in sync, so the queue is copied first. The result is a map, which says that this is only
-// the beginning.
+// The node has no in-sync replica, so the queue is copied first. The result is a map, which signals that the move has
+// only begun.
 RequestStep begin_move(const QueueDefinition& queue, const NodeDefinition& to, const broker::Catalog& catalog) {
   const broker::QueueMove move{to.id, queue.has_replica_on(to.id) ? NodeId() : queue.owner, true};
   const JsonMap result{{"message", fmt::format("{} is moving to node {}", phrase(queue, catalog), to.name)}};

@@ -33,13 +33,13 @@ struct VerifyDifference {
 struct VerifiedMirror {
   NodeId node;
   VerifyState state = VerifyState::same;
-  std::uint64_t compared_by_content = 0;  // the number of messages whose content was compared
+  std::uint64_t compared_by_content = 0;            // the number of messages whose content was compared
   std::optional<VerifyDifference> difference = {};  // the first difference found
   std::uint64_t unreadable = 0;                     // messages that the mirror could not read from its disk
 };
 
 struct VerifyResult {
-  std::uint64_t messages = 0;  // the number of messages on the owner
+  std::uint64_t messages = 0;             // the number of messages on the owner
   std::uint64_t compared_by_content = 0;  // messages in the digest
   std::uint64_t digest = 0;
   std::vector<VerifiedMirror> mirrors = {};

@@ -132,7 +132,7 @@ PeerHandshake::Step PeerHandshake::on_proof(std::string_view payload) {
   return step;
 }
 
-// A node on its own has committed the newest level, and must still be able to ask to join an older cluster.
+// A node on its own has committed the newest feature level, and must still be able to ask to join an older cluster.
 bool PeerHandshake::must_refuse_old_peer() const {
   const bool is_own_request = connecting_ && transcript_.connector.purpose == ConnectionPurpose::rpc;
   return self_.wants_encryption && !can_encrypt(peer_hello()) && !is_own_request && !self_.accepts_old_peers();

@@ -35,7 +35,7 @@ class PeerHandshake {
   explicit PeerHandshake(Credentials self);
 
   struct Step {
-    std::string send = {};  // bytes to send, even if the handshake failed
+    std::string send = {};                         // bytes to send, even if the handshake failed
     bool done = false;                             // the peer has proven the secret
     std::optional<cluster::PeerError> error = {};  // why the handshake failed
     bool is_error_of_peer = false;                 // the error repeats the peer's rejection

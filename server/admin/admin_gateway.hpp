@@ -80,7 +80,7 @@ class AdminGateway {
   struct LongText {
     std::shared_ptr<manage::TextSource> source;
     manage::RequestUserPtr user;
-    std::string part = {};  // text that has not been sent yet
+    std::string part = {};                  // text that has not been sent yet
     std::set<std::string> unanswered = {};  // nodes whose rows are missing so far
   };
   using PartHandler = std::function<void(Result<std::string, manage::AdminError> part, bool is_last)>;

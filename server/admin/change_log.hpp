@@ -19,8 +19,8 @@ inline constexpr std::string_view kFileAuthor = "load_definitions";
 
 struct Change {
   std::string operation;
-  std::string object;  // such as "queue 'q', vhost '/'"; contains only arguments that cannot be secret
-  std::string author;  // from author_of(), or one of the constants above
+  std::string object;             // such as "queue 'q', vhost '/'"; contains only arguments that cannot be secret
+  std::string author;             // from author_of(), or one of the constants above
   bool is_always_logged = false;  // logged even if the request changes nothing
 };
 

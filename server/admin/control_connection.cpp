@@ -59,7 +59,7 @@ void ControlConnection::read_line(std::size_t bytes_max) {
 void ControlConnection::on_request_line(std::string_view line) {
   auto request = manage::decode_request(line);
   if (!request) return send_result(manage::AdminError{request.error(), manage::kUsage, "malformed", {}}, true);
-  // Another thread answers. It gives up the reference, so that the connection is destroyed on its own thread.
+  // Another thread answers. It releases its reference, so that the connection is destroyed on its own thread.
   struct Call {
     std::shared_ptr<ControlConnection> connection;
     std::atomic<bool> is_answered = false;

@@ -47,7 +47,7 @@ class ControlSocket {
   boost::asio::steady_timer retry_timer_;
   std::shared_ptr<std::size_t> client_count_;
   std::shared_ptr<bool> alive_;  // false after destruction: late handlers must not touch this object
-  std::string path_;  // empty while the socket is not open
+  std::string path_;             // empty while the socket is not open
   bool keep_pid_file_ = false;
   std::string pid_path_;  // empty if the socket was never opened
 };

@@ -442,7 +442,7 @@ void NodeAdmin::continue_restore() {
     run(manage::ChangeCatalog{std::move(command)}, access::Principal::of_operator(), [](const manage::NodeReply&) {});
 }
 
-// A clone that kept trying would take the place of the real node at its next pause, with old copies of its queues.
+// A clone that kept trying would replace the real node at that node's next pause, with outdated replicas of its queues.
 void NodeAdmin::stop_if_second_process(Instant now) {
   const std::vector<broker::NodeDefinition> peers = view().controller().peers();
   const auto refusing = std::ranges::find_if(peers, [this](const broker::NodeDefinition& peer) {

@@ -109,8 +109,8 @@ class NodeAdmin {
   // The sender of a command.
   struct Requester {
     access::PrincipalPtr user;  // the author of its proposals; not null
-    ReplyHandler answer;  // null once the request is answered
-    bool is_broker = false;  // the broker itself is the sender, so its proposals name no user
+    ReplyHandler answer;        // null once the request is answered
+    bool is_broker = false;     // the broker itself is the sender, so its proposals name no user
   };
 
   template <class Command>

@@ -40,7 +40,7 @@ class StartupSocket {
 
  private:
   void on_request(const manage::OperationRequest& request, const ResultHandler& answer);
-  // Whether this request will eventually succeed without an operator's action.
+  // Whether the request's error will clear without further action by an operator.
   bool is_worth_retrying(const manage::OperationRequest& request);
   // Only `doctor` has a result; other steps that need shards end with an error.
   manage::AdminResult result_without_shards(const manage::RequestStep& step);

@@ -69,7 +69,7 @@ bool BlockingStream::connect(const std::string& host, std::uint16_t port) {
   int error = EHOSTUNREACH;
   auto left = static_cast<Instant>(addresses->size());
   for (const asio::ip::tcp::endpoint address : *addresses) {
-    // The name of a domain stands for all its controllers, and the first one may be silent.
+    // A domain name resolves to all its domain controllers, and the first one may be unresponsive.
     const Instant until = read_instant() + (deadline_ - read_instant()) / left--;
     if (socket_ >= 0) ::close(socket_);
     socket_ = ::socket(address.protocol().family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);

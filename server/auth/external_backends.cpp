@@ -154,8 +154,8 @@ void ExternalBackends::count(BackendSlot& slot, const BackendReply& reply, Insta
   status.time_ms += static_cast<std::uint64_t>(time_ms);
 }
 
-// Each kind of request has its own URL or query, so logins can succeed while every check of a vhost fails. But some
-// kinds are rare, and the error of a past outage must not stay until one of them is asked again.
+// Each kind of request has its own URL or query, so authentication can succeed while every vhost check fails. But some
+// kinds are rare, and the error of a past outage must not remain until the next request of that kind.
 void ExternalBackends::update_health(BackendSlot& slot, const access::BackendRequest& request,
                                      const BackendReply& reply, Instant now) {
   constexpr Instant kErrorOutlastsOtherKinds_ms = 60'000;

@@ -74,8 +74,8 @@ class LdapDriver::Worker {
     }
   }
 
-  // Tries the open connection, which the server may have closed meanwhile, and then each server. Each attempt gets
-  // its part of the time that is left, so that a silent server leaves some for the next one.
+  // Tries the open connection, which the server may have closed meanwhile, and then each server. Each attempt gets a
+  // share of the remaining time, so that an unresponsive server leaves some for the next one.
   BackendReply answer(const access::BackendRequest& request) {
     const LdapSettings& settings = driver_.settings_;
     const Instant deadline = read_instant() + settings.timeout_ms;

@@ -30,7 +30,7 @@ class LdapDriver final : public BackendDriver {
   boost::asio::io_context& context_;
   const LdapSettings& settings_;
   BackendTls tls_;
-  int stop_ = -1;                              // an eventfd; see BlockingStream
+  int stop_ = -1;  // an eventfd; see BlockingStream
   // The server that new connections try first: the one after the last to fail.
   std::atomic<std::size_t> first_server_ = 0;
   std::vector<std::unique_ptr<Worker>> workers_;

@@ -26,7 +26,8 @@ auth::SigningKey read_signing_key(const std::string& id, std::string_view value)
   return std::move(*key);
 }
 
-// The backend has no remote permissions, so it gets only logins, and access::Login sends none without a token.
+// The backend stores no permissions, so it receives only authentication requests, and access::Login sends none without
+// a token.
 std::string_view token_in(const access::BackendRequest& request) {
   return std::get<access::UserQuestion>(request.question).password->reveal();
 }

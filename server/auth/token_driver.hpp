@@ -51,14 +51,14 @@ class TokenDriver final : public BackendDriver {
   HttpClient& client_;
   const std::function<void(const std::string&)> on_download_;
   std::optional<Discovery> discovery_;  // nullopt if the settings name the keys or their URL
-  auth::SigningKeys own_keys_;  // the keys from the settings
-  auth::SigningKeys provider_keys_;  // the keys from the last successful download
-  std::vector<std::string> issuers_;  // the accepted issuers; empty accepts any
+  auth::SigningKeys own_keys_;          // the keys from the settings
+  auth::SigningKeys provider_keys_;     // the keys from the last successful download
+  std::vector<std::string> issuers_;    // the accepted issuers; empty accepts any
   boost::asio::steady_timer timer_;     // starts the next download
   bool is_downloading_ = false;
   Instant download_began_at_ = -kBetweenDownloads_ms;  // the start of the latest download, which may still be running
-  std::string download_error_;  // the error of the last finished download
-  auth::BackendQueue::JobPtr job_;  // the job that waits for a download, if any
+  std::string download_error_;                         // the error of the last finished download
+  auth::BackendQueue::JobPtr job_;                     // the job that waits for a download, if any
   ReplyHandler on_job_done_;
 };
 

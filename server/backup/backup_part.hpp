@@ -41,7 +41,7 @@ class BackupPart {
 
   BackupNode& node_;
   std::unique_ptr<StoreHold> hold_;
-  std::optional<ShardStates> at_mark_;  // kept from the mark until the cut
+  std::optional<ShardStates> at_mark_;        // kept from the mark until the cut
   std::optional<shard::QueueExport> export_;  // set from the cut onward
 };
 

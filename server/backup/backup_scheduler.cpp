@@ -16,7 +16,7 @@
 namespace warren::server {
 namespace {
 
-// The directory is read again after this time at the latest, because operators and other nodes change it.
+// backup.directory is listed again at least this often, because operators and other nodes change it.
 constexpr std::int64_t kRereadMax_s = 60;
 // A failed backup is repeated after a random part of this time, or of half the interval if that is shorter. Only one
 // backup runs in a cluster at a time, so nodes that have collided must not try again together.
@@ -83,8 +83,8 @@ BackupSchedule BackupScheduler::read_schedule() {
 
 bool BackupScheduler::back_up(const std::string& name) {
   const std::string directory = fmt::format("{}/{}", settings_.directory, name);
-  // Nodes that share the directory choose the same name in the same second. Only the one that has made the directory
-  // may write there, because a backup that fails removes what it finds.
+  // Nodes that share backup.directory choose the same name in the same second. Only the node that created this backup's
+  // subdirectory may write there, because a failed backup removes whatever it finds in it.
   std::error_code not_made;
   const bool is_own = std::filesystem::create_directories(directory, not_made);
   if (!is_own && !not_made) return false;

@@ -120,7 +120,7 @@ void BackupAttempt::cut() {
   }
 }
 
-// An awaited copy is only kept for a repair. If its node runs, the export finds any damage that is left.
+// An awaited replica is kept only for a repair. If its node is running, the export finds any remaining damage.
 void check_last_replicas(const shard::PlacedQueue& queue, const BackupMembers& members, shard::Obstacles& obstacles) {
   for (const shard::PlacedQueue::LastReplica& replica : queue.last_replicas) {
     const auto holder = members.members.find(replica.node);

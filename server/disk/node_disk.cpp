@@ -45,8 +45,8 @@ void make_directory(const std::string& path) {
     throw std::runtime_error(fmt::format("the data directory {} is not writable: {}", path, std::strerror(errno)));
 }
 
-// In a container, the volume and the directory `mnesia` look like the data directory, but that is one level further
-// down.
+// In a container, the volume and its `mnesia` subdirectory can be mistaken for the data directory, which is one level
+// further down.
 void refuse_misplaced_restore(const Settings& settings) {
   std::error_code ignored;
   const auto has_store = [&](const std::filesystem::path& directory) {

@@ -87,19 +87,19 @@ class ShardDisk {
   Bystanders bystanders_;
   Ring<PendingWrite> pending_writes_;
   shard::WriteNumber last_write_ = 0;
-  std::uint64_t unsynced_bytes_ = 0;  // bytes written since the last fsync began
-  std::size_t unsynced_writes_ = 0;  // writes since the last fsync began
+  std::uint64_t unsynced_bytes_ = 0;        // bytes written since the last fsync began
+  std::size_t unsynced_writes_ = 0;         // writes since the last fsync began
   std::uint64_t bytes_per_sync_ = 0;        // a moving average
-  std::size_t single_write_syncs_ = 0;  // consecutive short fsyncs that covered one write each
+  std::size_t single_write_syncs_ = 0;      // consecutive short fsyncs that covered one write each
   std::size_t running_jobs_ = 0;            // running jobs and reads
   std::chrono::microseconds sync_time_{0};  // the duration of the last fsync
   bool is_clustered_ = false;
   bool is_sync_due_ = false;
-  bool is_sync_awaited_ = false;  // somebody waits for the fsync; it is not due merely because writes are old or many
+  bool is_sync_awaited_ = false;   // somebody waits for the fsync; it is not due merely because writes are old or many
   bool is_store_writing_ = false;  // the store is writing this shard's messages, which can delay even a small fsync
   bool is_sync_planned_ = false;   // sync_timer_ runs
-  bool is_pausing_ = false;  // pause_timer_ runs, and the due fsync waits for it
-  bool failing_ = false;  // set by an error, and cleared by the next successful fsync
+  bool is_pausing_ = false;        // pause_timer_ runs, and the due fsync waits for it
+  bool failing_ = false;           // set by an error, and cleared by the next successful fsync
   bool is_retry_planned_ = false;  // retry_timer_ runs
 };
 

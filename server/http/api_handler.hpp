@@ -83,16 +83,16 @@ class ApiHandler final : public HttpHandler {
   int requests_ = 0;
 
   // The current request.
-  std::shared_ptr<manage::ApiRequest> call_;  // null if the request has no route
-  std::optional<SignOnStep> sign_on_;  // set instead of `call_` for a single sign-on step
-  std::shared_ptr<const bool> login_;  // set while authentication is delayed or in progress
-  HttpQuota::ClaimId claim_ = 0;  // 0 if there is no claim
+  std::shared_ptr<manage::ApiRequest> call_;     // null if the request has no route
+  std::optional<SignOnStep> sign_on_;            // set instead of `call_` for a single sign-on step
+  std::shared_ptr<const bool> login_;            // set while authentication is delayed or in progress
+  HttpQuota::ClaimId claim_ = 0;                 // 0 if there is no claim
   bool has_quota_ = false;                       // the claim is granted
   std::optional<manage::HttpResponse> refusal_;  // sent once the body has been skipped
 
   // The current response.
   std::string body_;  // used if the response is sent whole
-  TextReader rest_;  // used if the response is streamed
+  TextReader rest_;   // used if the response is streamed
   std::optional<GzipWriter> gzip_;
 };
 

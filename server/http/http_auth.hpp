@@ -37,16 +37,16 @@ struct HttpLogin {
 
 struct HttpOrigin {
   std::string address;
-  bool loopback = false;  // the address is a loopback address, and the Host header names this machine
+  bool loopback = false;      // the address is a loopback address, and the Host header names this machine
   bool is_forwarded = false;  // the request came through a proxy
 };
 
 struct HttpCaller {
   manage::BasicCredentials credentials;  // a Bearer token is a password without a name
   HttpOrigin origin;
-  bool was_delayed = false;  // the client has already waited after HttpAuth::delayed
+  bool was_delayed = false;                // the client has already waited after HttpAuth::delayed
   std::weak_ptr<const bool> waiting = {};  // expires when the client stops waiting for the result
-  Secret cookie = {};  // a login cookie, used instead of the credentials
+  Secret cookie = {};                      // a login cookie, used instead of the credentials
 };
 
 // Issues and reads the login cookies of the management UI. No node stores them.

@@ -37,7 +37,7 @@ struct HttpLimits {
   std::uint64_t body_bytes = 0;
   // Whether the memory for the declared length of a body is taken at once. Otherwise it grows as the bytes arrive.
   bool reserves_body = false;
-  std::chrono::milliseconds header_timeout{};  // from the previous response to the end of the next header
+  std::chrono::milliseconds header_timeout{};    // from the previous response to the end of the next header
   std::chrono::milliseconds transfer_timeout{};  // for a body to arrive, and for the client to read one write
 };
 
@@ -138,7 +138,7 @@ class HttpConnection {
   };
 
   enum class Phase : std::uint8_t {
-    reading,  // reading a header or a body
+    reading,   // reading a header or a body
     handling,  // it is the handler's turn
     writing,
     closed,
@@ -187,7 +187,7 @@ class HttpConnection {
 
   TimePoint waiting_since_ = TimePoint::max();
   std::uint64_t wait_number_ = 0;  // changes when a wait ends, because a timer that has expired cannot be cancelled
-  bool watches_client_ = false;  // the current wait ends if the client leaves
+  bool watches_client_ = false;    // the current wait ends if the client leaves
   bool has_socket_watch_ = false;  // may be left over from an earlier wait, because it cannot be cancelled alone
 };
 

@@ -20,7 +20,7 @@ using boost::system::error_code;
 namespace {
 
 constexpr std::chrono::milliseconds kHttpAcceptRetry{100};
-// A site with logins has this many connections in addition to the requests in progress.
+// A site with authentication allows this many connections in addition to the requests in progress.
 constexpr std::size_t kHttpConnectionsMax = 64;
 constexpr std::size_t kGrantedRequestsMax =
     HttpQuota::kOfAllTenants.requests + HttpQuota::kOfAllAdministrators.requests;

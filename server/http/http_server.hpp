@@ -45,7 +45,7 @@ class HttpServer {
  private:
   struct SiteListener {
     ListenerSettings where;
-    std::shared_ptr<TlsServer> tls;  // null for plain text
+    std::shared_ptr<TlsServer> tls;          // null for plain text
     std::unique_ptr<HttpListener> listener;  // at the configured address
     std::vector<std::unique_ptr<HttpListener>> on_loopback;
     std::string section = {};

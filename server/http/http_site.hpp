@@ -29,7 +29,7 @@ using TextReader = std::function<void(TextPartHandler)>;
 struct HttpResult {
   HttpAuth login = HttpAuth::authenticated;
   manage::AdminResult result = JsonValue();  // used only if the client is authenticated
-  TextReader rest = nullptr;  // if set, produces the text that follows `result`
+  TextReader rest = nullptr;                 // if set, produces the text that follows `result`
   std::vector<std::string> unanswered = {};  // nodes whose rows are missing from the result
 };
 // Callable from any thread. Only the first call has an effect.
@@ -39,7 +39,7 @@ using HttpRequestHandler = std::function<void(HttpCaller, std::shared_ptr<manage
 // The steps of single sign-on, below the path /sign-on. They need no authentication.
 enum class SignOnStep : std::uint8_t {
   describe,  // says which kinds of login the page offers
-  start,  // says where to redirect the browser
+  start,     // says where to redirect the browser
   token,     // redeems a code or a refresh token
 };
 struct SignOnRequest {
@@ -63,7 +63,7 @@ struct HttpSite {
   // Clients that do not accept this type get status 406; not checked if empty.
   std::string_view accepts = "application/json";
   bool starts_on_loopback = false;  // listens only on loopback until HttpServer::leave_loopback()
-  std::string rabbitmqadmin = {};                 // the content of settings.rabbitmqadmin_file
+  std::string rabbitmqadmin = {};   // the content of settings.rabbitmqadmin_file
 };
 
 }  // namespace warren::server

@@ -72,7 +72,7 @@ class LogWriter {
   const std::string node_;
   LogSettings settings_;
   std::array<std::atomic<LogLevel>, kLogCategories> levels_;  // the minimum level of each category
-  std::mutex mutex_;  // guards the members down to is_stopping_
+  std::mutex mutex_;                                          // guards the members down to is_stopping_
   std::condition_variable changed_;
   std::vector<TimedLine> lines_;
   std::size_t bytes_ = 0;  // the total size of lines_

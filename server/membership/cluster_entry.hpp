@@ -38,7 +38,7 @@ class ClusterEntry {
   const std::string run_dir_;
   const PeerIdentity self_;
   boost::asio::ip::tcp::acceptor reserved_port_;  // held so that nodes starting at the same time choose different ports
-  PortClaim port_claim_;  // covers the gaps between two listeners on that port
+  PortClaim port_claim_;                          // covers the gaps between two listeners on that port
 };
 
 }  // namespace warren::server

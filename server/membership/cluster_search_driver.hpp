@@ -45,7 +45,7 @@ class ClusterSearchDriver {
   PeerNetwork peers_;
   const Instant started_at_;
   std::optional<cluster::NodeIdentity> identity_;  // the result
-  std::string error_;  // why there is no result
+  std::string error_;                              // why there is no result
   Instant notify_at_ = 0;  // when to next notify the service manager, which would otherwise abort the start
 };
 

@@ -44,7 +44,7 @@ class LaneBuffer {
  private:
   std::deque<FrameBytes> unacked_frames_;
   std::size_t unacked_bytes_ = 0;  // the bytes copied into those frames
-  std::uint64_t acked_ = 0;  // the number of frames acknowledged so far
+  std::uint64_t acked_ = 0;        // the number of frames acknowledged so far
   std::uint64_t received_ = 0;
   std::uint64_t last_ack_sent_ = 0;  // at most received_
   std::size_t bytes_since_ack_ = 0;

@@ -114,7 +114,8 @@ void PeerConnection::on_stream_state(std::string_view payload) {
   if (!handler_.on_established(remote)) on_error("inconsistent stream state");
 }
 
-// One silent interval is not enough: this process may have been frozen, and the input may be waiting in its socket.
+// One interval without input is not enough: this process may have been frozen, and the input may be waiting in its
+// socket.
 void PeerConnection::check_silence() {
   if (!is_established_) return;
   const bool is_unresponsive = !socket_->take_has_received() && (!handler_.expects_input || handler_.expects_input());

@@ -20,7 +20,8 @@ namespace {
 constexpr std::size_t kControlBacklogBytesMax = 64 << 20;
 // Unsent bytes above which a busy thread's heartbeats are dropped.
 constexpr std::size_t kHeartbeatBacklogBytesMax = 64 << 10;
-// A process that has been silent for this time may have lost its machine, and its successor may have another address.
+// A process that has been unresponsive for this long may have lost its machine, and its successor may have another
+// address.
 constexpr std::chrono::seconds kAliveFor{1};
 
 }  // namespace

@@ -66,10 +66,10 @@ class RemoteNode {
   const StreamHandler handler_;
   StreamAgreement& agreement_;
   std::shared_ptr<PeerConnection> connection_;
-  std::uint64_t incarnation_ = 0;  // the incarnation of the last connected process
-  ShardIndex shards_ = 0;  // the shard count of that process
+  std::uint64_t incarnation_ = 0;                           // the incarnation of the last connected process
+  ShardIndex shards_ = 0;                                   // the shard count of that process
   std::chrono::steady_clock::time_point last_received_at_;  // when that process last sent a frame
-  std::optional<bool> is_version_supported_;  // for that process; nullopt until its first heartbeat
+  std::optional<bool> is_version_supported_;                // for that process; nullopt until its first heartbeat
   std::shared_ptr<EndProbe> probe_;
   bool is_closed_ = false;
   Refusal unverified_refusal_;

@@ -30,14 +30,14 @@ class StreamAgreement {
     std::optional<cluster::StreamState> reply;  // if set, the caller must send it
     bool is_agreed = false;                     // a round has ended, and the lanes may connect
     bool was_reset = false;                     // the former stream is lost, with everything in flight
-    bool has_peer_ended = false;  // the stream is lost because the peer has restarted
+    bool has_peer_ended = false;                // the stream is lost because the peer has restarted
   };
   // Handles the peer's state. Requires: it arrived on the current connection.
   Outcome on_state(const cluster::StreamState& remote);
 
  private:
   std::uint64_t incarnation_;
-  std::uint64_t stream_id_ = 0;  // the id of the last established stream
+  std::uint64_t stream_id_ = 0;         // the id of the last established stream
   std::uint64_t peer_incarnation_ = 0;  // the peer's incarnation in that stream; 0 after a reset
   std::uint64_t round_ = 0;
   bool is_round_open_ = false;  // the peer's state for the current round has not arrived yet

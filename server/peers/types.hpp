@@ -79,8 +79,8 @@ struct PeerContext {
   PeerIdentity identity;
   std::uint64_t incarnation = 0;
   PeerEvents events;
-  ShardIndex shards = 1;  // this node's shard count
-  NodeId self = {};  // unset until the node is a member
+  ShardIndex shards = 1;                                       // this node's shard count
+  NodeId self = {};                                            // unset until the node is a member
   std::uint64_t cluster = 0;                                   // see cluster::StreamState
   std::shared_ptr<bool> alive = std::make_shared<bool>(true);  // null after close(): no event may be called
 };

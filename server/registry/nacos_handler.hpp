@@ -54,11 +54,11 @@ class NacosHandler final : public RegistryClient, public HttpHandler {
   registry::nacos::InputShare share_;
   const registry::nacos::HttpRoute* route_ = nullptr;  // the route of the current request
   registry::nacos::Form form_;
-  registry::nacos::HttpCall call_;  // has no reply during the credential check that precedes the body
+  registry::nacos::HttpCall call_;     // has no reply during the credential check that precedes the body
   std::shared_ptr<const bool> login_;  // set while a password is checked
   bool is_held_ = false;               // a long poll waits for its reply
   registry::nacos::Text output_;       // the body of the reply, until the client has taken it
-  std::size_t held_bytes_ = 0;  // the bytes of `output_` that have been reported to the context
+  std::size_t held_bytes_ = 0;         // the bytes of `output_` that have been reported to the context
 };
 
 }  // namespace warren::server

@@ -94,8 +94,8 @@ class RegistryServer {
   Crowd strangers_;  // clients that had not authenticated when last checked
   std::atomic<std::size_t> connection_count_ = 0;
   registry::ClientId last_client_ = 0;
-  std::vector<registry::Input> inputs_;  // the inputs collected in this event loop turn
-  std::size_t held_output_bytes_ = 0;  // summed over all clients
+  std::vector<registry::Input> inputs_;       // the inputs collected in this event loop turn
+  std::size_t held_output_bytes_ = 0;         // summed over all clients
   std::deque<registry::Output> undelivered_;  // if not empty, deliver_some() is posted
   Instant ticked_at_ = 0;
   std::thread thread_;

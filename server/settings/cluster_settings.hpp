@@ -30,7 +30,7 @@ enum class DiscoveryBackend : std::uint8_t { classic_config, dns, k8s };
 // How a new node without listed seeds finds them.
 struct DiscoverySettings {
   DiscoveryBackend backend = DiscoveryBackend::classic_config;
-  std::string dns_hostname;  // the addresses of this name are the seeds
+  std::string dns_hostname;         // the addresses of this name are the seeds
   std::string seed_node;            // k8s: the first seed; empty: the pod with the first ordinal
   std::uint32_t ordinal_start = 0;  // k8s: the ordinal of the first pod
 };
@@ -39,7 +39,7 @@ struct ClusterSettings {
   bool forces_boot = false;  // RABBITMQ_FORCE_BOOT: every start is treated as if it followed force_boot
   std::uint16_t port = 0;    // 0: the AMQP port + 20000
   bool port_given = false;
-  std::string listen_address;  // the address of the cluster port
+  std::string listen_address;         // the address of the cluster port
   std::string secret_file;            // empty: .warren_secret in the home directory, or in the data directory
   std::vector<Secret> given_secrets;  // secrets from an environment variable, which replace that file
   broker::NodeKind kind = broker::NodeKind::disc;
@@ -47,7 +47,7 @@ struct ClusterSettings {
   std::vector<std::string> seeds;
   DiscoverySettings discovery;
   std::uint32_t target_size = 1;  // nodes that a health check expects to run
-  bool name_given = false;  // cluster_name was set, so new nodes on one host with the same name form a cluster
+  bool name_given = false;        // cluster_name was set, so new nodes on one host with the same name form a cluster
   std::int64_t heartbeat_ms = 100;
   std::int64_t down_after_ms = 600;
   std::int64_t publish_timeout_ms = 0;  // 0 uses `ended_after_s`
@@ -55,9 +55,9 @@ struct ClusterSettings {
   std::int64_t member_wait_ms = broker::timeouts::kDefaultMemberWait_ms;
   cluster::NetsplitHandling partition;
   std::string partition_alias;  // the RabbitMQ partition mode that was read as `auto`, if any
-  std::string zone;  // empty if not set
+  std::string zone;             // empty if not set
   cluster::PlacementSettings placement;
-  TlsFiles tls;  // for connections between nodes
+  TlsFiles tls;              // for connections between nodes
   bool is_encrypted = true;  // encrypt connections between nodes even without certificates
 
   // How long clients wait for a queue that cannot serve yet.

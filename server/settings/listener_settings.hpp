@@ -23,8 +23,8 @@ struct ListenerSettings {
 struct AmqpListenerSettings {
   std::vector<ListenerSettings> listeners;  // empty: Settings::listen_address and amqp_port
   TlsSettings tls;
-  bool has_keepalive = true;                // tcp_listen_options.keepalive
-  bool proxy_protocol = false;              // clients send a PROXY header (v1 or v2) first
+  bool has_keepalive = true;    // tcp_listen_options.keepalive
+  bool proxy_protocol = false;  // clients send a PROXY header (v1 or v2) first
   // The networks whose PROXY headers are trusted, such as "10.0.0.0/8"; empty for all.
   std::vector<std::string> proxy_networks;
   // ssl_cert_login_from: the user name in a client's certificate, for the mechanism EXTERNAL
@@ -41,24 +41,24 @@ struct HttpListenerSettings {
   bool enabled = true;
   // If empty, the default port is used, provided that AMQP uses its default port.
   std::vector<ListenerSettings> listeners;
-  bool has_address = false;                 // the operator has chosen the address of a listener
+  bool has_address = false;  // the operator has chosen the address of a listener
   TlsSettings tls;
-  std::string path_prefix;  // a prefix for all paths, such as "/rabbit"; may be empty
-  std::size_t body_bytes_max = 20'000'000;  // the maximum size of a request body
-  bool compress = true;  // compress responses for clients that accept gzip
+  std::string path_prefix;                   // a prefix for all paths, such as "/rabbit"; may be empty
+  std::size_t body_bytes_max = 20'000'000;   // the maximum size of a request body
+  bool compress = true;                      // compress responses for clients that accept gzip
   int idle_timeout_ms = 60'000;              // for the next request, its body, and the client's reading of the response
-  int requests_per_connection = 100;  // the connection closes after this many requests
+  int requests_per_connection = 100;         // the connection closes after this many requests
   std::vector<std::string> allowed_origins;  // cors.allow_origins: "https://example.com" or "*"
   std::vector<std::string> allowed_hosts;  // names accepted in the Host header besides the machine's own; empty for all
   int cors_max_age_s = 1800;
   int login_lifetime_s = 8 * 3600;  // the lifetime of a login cookie
-  bool takes_tokens = false;  // the oauth2 backend is in use, so headers may be long; not a setting
+  bool takes_tokens = false;        // the oauth2 backend is in use, so headers may be long; not a setting
   bool refuses_passwords = false;   // disable_basic_auth
   std::string content_security_policy =
       "default-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'self'";  // csp.policy
   std::string transport_security;                                                         // hsts.policy; empty: none
   std::map<std::string, std::string> headers;  // headers.*, by the name of the HTTP header
-  std::string rabbitmqadmin_file;  // the file served as /cli/rabbitmqadmin, if any
+  std::string rabbitmqadmin_file;              // the file served as /cli/rabbitmqadmin, if any
 };
 
 // The registry.* keys that configure the registry's listeners.
@@ -71,7 +71,7 @@ struct RegistryListenerSettings {
 // Other keys of prometheus.*.
 struct MetricsSettings {
   std::string path = "/metrics";
-  bool per_object = false;  // the default path reports a series for each object
+  bool per_object = false;   // the default path reports a series for each object
   bool needs_login = false;  // scrapes require a user with the `monitoring` tag
   bool has_plugin = false;   // rabbitmq_prometheus is among the enabled plugins
 };

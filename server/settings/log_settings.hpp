@@ -19,7 +19,7 @@ struct LogSettings {
   bool console = true;                                      // log.console
   LogLevel console_level = LogLevel::debug;                 // log.console.level: an additional limit
   LogFormat console_format = LogFormat::text;               // log.console.formatter
-  std::string file;  // log.file; empty for no file
+  std::string file;                                         // log.file; empty for no file
   LogLevel file_level = LogLevel::debug;                    // log.file.level
   LogFormat file_format = LogFormat::text;                  // log.file.formatter
   std::uint64_t rotate_bytes = 0;                           // log.file.rotation.size; 0: never

@@ -15,8 +15,8 @@ namespace warren::server {
 struct Settings;
 
 struct SettingValue : ValueText {
-  std::string_view item = {};  // the text that replaces the row's placeholder: "bob" in "loopback_users.bob"
-  bool first = true;  // this is the list's first item, so it replaces the default list
+  std::string_view item = {};    // the text that replaces the row's placeholder: "bob" in "loopback_users.bob"
+  bool first = true;             // this is the list's first item, so it replaces the default list
   std::string* fault = nullptr;  // receives the whole error for a value that is too long to quote; may be null
 };
 

@@ -36,7 +36,7 @@ struct Settings {
   std::string listen_address = "::";
   std::uint16_t amqp_port = 5672;
   std::uint16_t shards = 0;        // 0: chosen by the number of CPU cores and the memory watermark
-  int poll_time_us = 60;  // how long a shard polls for the next event before it sleeps
+  int poll_time_us = 60;           // how long a shard polls for the next event before it sleeps
   bool has_shard_affinity = true;  // sessions move to the shards of their queues
   bool port_auto = false;          // if a port is taken, use a free one
   std::string config_file;
@@ -52,12 +52,12 @@ struct Settings {
   std::uint64_t disk_free_limit_bytes = 50'000'000;
   double disk_free_limit_relative = 0;          // relative to the host's memory; zero: use the bytes
   std::uint64_t hot_messages_bytes = 32 << 20;  // ready messages kept in memory
-  std::uint64_t catch_up_max_bytes_per_s = 0;  // the rate limit for mirror catch-up; 0 for none
+  std::uint64_t catch_up_max_bytes_per_s = 0;   // the rate limit for mirror catch-up; 0 for none
   // The time between passes over the stored messages; 0 disables scrubbing.
   std::int64_t scrub_interval_ms = 86'400'000;
   std::uint64_t scrub_bytes_per_s = 4 << 20;  // for all shards together; never 0
-  bool compact = false;                         // shrink the store at start
-  std::set<QueueId> suspended_queues;  // these queues serve no clients, and change nothing by themselves
+  bool compact = false;                       // shrink the store at start
+  std::set<QueueId> suspended_queues;         // these queues serve no clients, and change nothing by themselves
   AmqpListenerSettings amqp;
   shovel::TlsOptions link_tls;  // amqp_client.ssl_options: the defaults of shovels, federation and migrations
   HttpListenerSettings management;

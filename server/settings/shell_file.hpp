@@ -15,7 +15,7 @@ struct ShellVariables {
   std::function<std::optional<std::string>(const std::string& name)> get;  // returns nullopt if the variable is not set
   std::function<void(const std::string& name, std::string value, int line)> set;
   std::function<void(const std::string& name, int line)> skip = [](const std::string&, int) {
-  };  // an assignment has no effect
+  };  // called for an assignment that is ignored
 };
 
 // Supports quotes, backslashes, comments, "export", $NAME, ${NAME} and ${NAME:-default}. Any other statement is

@@ -22,7 +22,7 @@ struct TlsSettings {
   bool honor_cipher_order = true;
   std::string dh_file;
   bool sends_session_tickets = false;  // session_tickets, of TLS 1.3
-  bool offers_http2 = false;  // offer HTTP/2 through ALPN; not a setting
+  bool offers_http2 = false;           // offer HTTP/2 through ALPN; not a setting
 
   bool operator==(const TlsSettings&) const = default;
 };

@@ -27,7 +27,7 @@ struct ThreadSample {
 class StallMeter {
  public:
   static constexpr Instant kStall_ms = 250;
-  static constexpr Instant kPeriod_ms = 50;  // the time between two samples
+  static constexpr Instant kPeriod_ms = 50;           // the time between two samples
   static constexpr Instant kRemembered_ms = 300'000;  // see manage::StallCounts::last_long
 
   explicit StallMeter(ShardIndex shards) : explained_(shards) {}

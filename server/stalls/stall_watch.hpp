@@ -38,7 +38,7 @@ class StallWatch {
  private:
   struct Watched {
     std::atomic<Instant> progress_at = kNever;
-    std::atomic<bool> is_woken = false;  // the shard was woken and has not responded yet
+    std::atomic<bool> is_woken = false;          // the shard was woken and has not responded yet
     boost::asio::io_context* context = nullptr;  // null while the shard's thread is not running
     DiskCalls* calls = nullptr;
     pid_t thread_id = 0;

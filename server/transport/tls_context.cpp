@@ -51,7 +51,7 @@ std::shared_ptr<SSL_CTX> make_context() {
   return adopt_context(raw);
 }
 
-// Loads the files of one section of the settings. Each function returns an error text; empty: no error.
+// Loads the files of one section of the settings. Each function returns an error message, or an empty string.
 class FileLoader {
  public:
   FileLoader(SSL_CTX* context, std::string_view section) : context_(context), section_(section) { ERR_clear_error(); }

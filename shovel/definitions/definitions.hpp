@@ -29,7 +29,7 @@ enum class AckMode : std::uint8_t { on_confirm, on_publish, no_ack };
 
 // The settings that all kinds of links share.
 struct LinkSettings {
-  std::vector<Uri> sources = {};  // never empty; a local URI names the user whose permissions apply
+  std::vector<Uri> sources = {};       // never empty; a local URI names the user whose permissions apply
   std::vector<Uri> destinations = {};  // like `sources`
   AckMode ack_mode = AckMode::on_confirm;
   std::uint16_t prefetch = 1000;      // 0: no limit
@@ -64,8 +64,8 @@ struct Upstream : LinkSettings {
   std::string exchange;  // if empty, the name of the federated exchange
   std::int64_t max_hops = 1;
   amqp::Table queue_arguments;  // the arguments of the queue that buffers an exchange's messages
-  bool keeps_queue = false;  // keep that queue when the link is removed
-  std::string queue;  // if empty, the name of the federated queue
+  bool keeps_queue = false;     // keep that queue when the link is removed
+  std::string queue;            // if empty, the name of the federated queue
   std::string consumer_tag;     // empty: the default
 };
 
@@ -73,9 +73,9 @@ struct MigrationDefinition : LinkSettings {
   enum class Direction : std::uint8_t { finished, from, to };
 
   Direction direction = Direction::finished;  // a finished migration has no URIs, and only keeps stream offsets
-  std::string node;  // the preferred node to run the migration
+  std::string node;                           // the preferred node to run the migration
   bool is_peer_warren = false;
-  bool may_impersonate = false;  // the user may impersonate others at the other broker
+  bool may_impersonate = false;     // the user may impersonate others at the other broker
   std::string queue_pattern;        // a valid regular expression; only queues whose names match it move
   bool has_one_connection = false;  // use a single connection, because the other broker limits connections
   bool is_finishing = false;        // the source has no clients, so its retry queues move too

@@ -24,7 +24,7 @@ struct TlsOptions {
   std::optional<bool> verifies_peer = {};  // true if the node has no default
   std::optional<std::uint8_t> depth = {};
   std::vector<std::string> versions = {};  // "tlsv1.2", "tlsv1.3"
-  bool may_use_default_key = true;  // false unless the link's author is an administrator
+  bool may_use_default_key = true;         // false unless the link's author is an administrator
 
   bool names_key() const { return !certificate_file.empty() || !key_file.empty(); }
 };
@@ -34,16 +34,16 @@ TlsOptions with_defaults(TlsOptions options, const TlsOptions& defaults);
 
 struct Uri {
   std::string shown = {};  // the URI without credentials and options, for status, logs and headers
-  std::string host = {};  // empty for this node, which needs no password
+  std::string host = {};   // empty for this node, which needs no password
   std::uint16_t port = 0;
   std::string user = {};
   Secret password = {};
   std::string vhost = {};  // at most 255 bytes
   std::optional<TlsOptions> tls = {};
   bool logs_in_by_certificate = false;
-  std::uint16_t heartbeat_s = 0;  // 0 disables heartbeats
-  std::uint16_t channel_max = 0;  // 0 accepts the broker's offer
-  std::uint32_t frame_max = 0;  // 0 accepts the broker's offer
+  std::uint16_t heartbeat_s = 0;      // 0 disables heartbeats
+  std::uint16_t channel_max = 0;      // 0 accepts the broker's offer
+  std::uint32_t frame_max = 0;        // 0 accepts the broker's offer
   std::uint32_t timeout_ms = 15'000;  // the time limit for opening the connection
   bool is_relayed = false;            // see broker::session::kRelayedProperty
 

@@ -50,9 +50,9 @@ class FormerQueues {
  private:
   struct Entry {
     const FormerQueue& former;
-    bool is_done = false;  // the queue is gone, or left to the operator
+    bool is_done = false;   // the queue is gone, or left to the operator
     bool is_stuck = false;  // the queue is skipped until a connection has reached the current queue
-    int deletions = 0;  // the number of deletions that the source has refused
+    int deletions = 0;      // the number of deletions that the source has refused
   };
 
   Instant now() const { return environment_.now.instant_ms; }
@@ -76,11 +76,11 @@ class FormerQueues {
   const Relay* relay_ = nullptr;
   OnUnbound on_unbound_;
   Entry* forwarded_ = nullptr;  // the oldest entry with ready messages
-  Instant active_at_ = 0;  // when forwarding last made progress
+  Instant active_at_ = 0;       // when forwarding last made progress
   bool has_delivered_ = false;
-  Entry* deleting_ = nullptr;  // the entry whose queue.delete awaits its reply
+  Entry* deleting_ = nullptr;   // the entry whose queue.delete awaits its reply
   std::deque<Entry*> emptied_;  // entries without ready messages; checked in turn unless forwarded_ is set
-  Instant check_at_ = kNever;  // when to check forwarded_, or else the first of emptied_
+  Instant check_at_ = kNever;   // when to check forwarded_, or else the first of emptied_
 };
 
 }  // namespace warren::shovel

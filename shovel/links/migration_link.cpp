@@ -217,7 +217,8 @@ class MigrationLink final : public Link {
         });
   }
 
-  // The count of a stream is late, and leaves out what has expired. So only silence shows its end.
+  // A stream's count lags behind and omits expired messages, so only a pause in deliveries shows that the end is
+  // reached.
   void on_stream_counted(Queue& queue) {
     queue.left -= std::min(queue.left, mark(offset_mark()).value_or(0));
     queue.reason = refusal();

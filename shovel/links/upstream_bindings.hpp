@@ -51,7 +51,7 @@ class UpstreamBindings {
   using Counts = std::map<Distinct, std::size_t>;
   struct Known {
     std::uint64_t number = 0;  // the binding's number in the catalog
-    Counts::iterator wanted;  // end() if the binding is not propagated further
+    Counts::iterator wanted;   // end() if the binding is not propagated further
   };
 
   Counts::iterator add(const broker::BindingDefinition& binding);
@@ -62,9 +62,9 @@ class UpstreamBindings {
   VhostId vhost_;
   VhostShares& shares_;
   std::size_t distinct_bytes_ = 0;  // the memory of the entries of counts_ and to_unbind_
-  std::size_t shared_bytes_ = 0;  // the bytes currently counted in shares_
-  std::vector<Known> known_;  // in ascending order of number
-  Counts counts_;  // how many known bindings need each upstream binding; never zero
+  std::size_t shared_bytes_ = 0;    // the bytes currently counted in shares_
+  std::vector<Known> known_;        // in ascending order of number
+  Counts counts_;                   // how many known bindings need each upstream binding; never zero
   std::set<Distinct> to_bind_;
   std::set<Distinct> to_unbind_;
   std::optional<Distinct> next_repeated_;  // the entries of counts_ from this one on are still to be repeated

@@ -1,4 +1,4 @@
-// Stands in for the registry in the targets of its protocols.
+// Stands in for the registry in the fuzz targets for its protocols.
 #pragma once
 
 #include <memory>
@@ -14,7 +14,7 @@ inline ListPtr sample_list(const Name& service) {
       InstanceList{.service = service, .instances = {std::make_shared<const Instance>(instance)}, .exists = true});
 }
 
-// An answer of the type that the call has.
+// Returns a sample answer of the type that the call expects.
 inline Answer sample_answer(const Call& call) {
   const auto value = [] { return std::make_shared<const Value>(make_value({"/", "g", "n"}, "content", "")); };
   if (const auto* query = std::get_if<GetInstances>(&call)) return sample_list(query->service);

@@ -42,7 +42,7 @@ struct LinkedBrokers {
     void declare(std::string_view queue, amqp::Table arguments = {}) {
       call(amqp::QueueDeclare{.queue = queue, .durable = true, .arguments = std::move(arguments)});
     }
-    // Each letter becomes a message.
+    // Each character becomes a message.
     void fill(std::string_view queue, std::string_view letters) {
       for (const char& letter : letters) publish("", queue, {&letter, 1});
     }
@@ -58,7 +58,7 @@ struct LinkedBrokers {
       for (const Delivered& one : received) joined += one.message->body();
       return joined;
     }
-    // Breaks the connections of all links, with what is on its way.
+    // Breaks the connections of all links, dropping the data in flight.
     void cut(bool silently = false) {
       for (const PipePtr& pipe : std::span(pipes()).subspan(1)) {
         pipe->to_broker = pipe->to_client = {};

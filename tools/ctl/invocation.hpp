@@ -17,8 +17,8 @@ enum class Format : std::uint8_t { table, pretty_table, json, csv, erlang };
 
 // Options that every command accepts.
 struct CommonOptions {
-  std::string node;  // empty if no node was named
-  std::string url;  // empty for a node on this machine
+  std::string node;    // empty if no node was named
+  std::string url;     // empty for a node on this machine
   std::string cookie;  // the cluster secret, if given
   std::optional<double> timeout_s;
   Format format = Format::table;
@@ -26,7 +26,7 @@ struct CommonOptions {
   bool headers = true;
   bool has_long_names = false;  // node names with a full host name
   bool is_dry_run = false;      // only print what would be done
-  std::string file;  // the output file; empty for standard output
+  std::string file;             // the output file; empty for standard output
 };
 
 struct Invocation {

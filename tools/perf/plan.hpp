@@ -25,7 +25,7 @@ enum class Mode : std::uint8_t {
 struct Plan {
   Mode mode = Mode::load;
 
-  std::vector<Address> addresses;  // connections are spread over these; at least one
+  std::vector<Address> addresses;          // connections are spread over these; at least one
   std::vector<Address> publish_addresses;  // the addresses for publishers; at least one
   std::uint32_t frame_max = limits::kFrameBytesMaxDefault;
 
@@ -33,7 +33,7 @@ struct Plan {
   std::size_t consumers = 1;
   std::size_t queues = 1;
   std::string prefix = "warren-perf";
-  std::string exchange;  // the exchange type; empty for the default exchange
+  std::string exchange;                // the exchange type; empty for the default exchange
   std::size_t bindings = 0;            // 0: one per queue
   std::vector<std::string> bind_keys;  // instead of generated bindings
   std::vector<std::string> keys;       // instead of generated routing keys
@@ -49,8 +49,8 @@ struct Plan {
   bool has_message_ids = false;
   bool mandatory = false;
   std::uint64_t confirms = 0;  // publishes in flight per publisher; 0: no confirms
-  std::uint64_t rate = 0;  // messages per second for all publishers together; 0 for no limit
-  std::uint64_t backlog = 0;  // the limit on undelivered publishes; 0 for none
+  std::uint64_t rate = 0;      // messages per second for all publishers together; 0 for no limit
+  std::uint64_t backlog = 0;   // the limit on undelivered publishes; 0 for none
 
   std::uint64_t ack_every = 0;  // ack after this many deliveries; 0 for automatic acks
   std::uint16_t prefetch = 0;

@@ -56,20 +56,20 @@ class QueueList final : public TextSource {
   const NameFilter filter_;
   const std::string sort_;
   const std::vector<std::string> sort_columns_;  // the columns needed to compute the sort key
-  const std::vector<std::string> columns_;  // the columns that the response contains
-  std::vector<std::string> vhosts_;  // the vhosts to list, in order
-  const std::size_t samples_;  // the maximum number of samples per counter
+  const std::vector<std::string> columns_;       // the columns that the response contains
+  std::vector<std::string> vhosts_;              // the vhosts to list, in order
+  const std::size_t samples_;                    // the maximum number of samples per counter
   Phase phase_ = Phase::collecting;
-  std::size_t vhost_ = 0;  // the index in vhosts_ of the vhost being collected
+  std::size_t vhost_ = 0;                // the index in vhosts_ of the vhost being collected
   std::optional<CatalogSlices> slices_;  // progress through that vhost's queues; nullopt before it starts
-  std::vector<QueueId> found_;  // queues found in the latest slice that are not collected yet
-  std::vector<Entry> unsorted_;  // entries whose sort keys are not known yet
+  std::vector<QueueId> found_;           // queues found in the latest slice that are not collected yet
+  std::vector<Entry> unsorted_;          // entries whose sort keys are not known yet
   SortedRuns<Entry, Order> entries_;
   std::vector<QueueId> queried_;  // the queues of the running query: parallel to unsorted_, or in response order
-  std::size_t total_ = 0;  // the number of queues that the user may see
-  std::size_t matching_ = 0;  // how many of those pass the name filter
-  std::size_t skip_ = 0;  // entries still to skip before the page starts
-  std::size_t left_ = 0;  // entries that may still be written
+  std::size_t total_ = 0;         // the number of queues that the user may see
+  std::size_t matching_ = 0;      // how many of those pass the name filter
+  std::size_t skip_ = 0;          // entries still to skip before the page starts
+  std::size_t left_ = 0;          // entries that may still be written
   std::size_t written_ = 0;
 };
 

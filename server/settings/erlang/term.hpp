@@ -17,7 +17,7 @@ struct Term {
   enum class Kind : std::uint8_t {
     atom,      // `text` is its name
     number,    // `text` is decimal
-    string,  // also used for a binary; `text` contains its bytes
+    string,    // also used for a binary; `text` contains its bytes
     function,  // "fun module:name/1"; has no value
     list,      // also a map, as a list of pairs
     tuple,
@@ -26,7 +26,7 @@ struct Term {
   Kind kind = Kind::atom;
   std::string text = {};
   std::vector<Term> items = {};  // the elements of a list or tuple
-  int line = 1;  // the line on which the term begins
+  int line = 1;                  // the line on which the term begins
 
   bool is_atom(std::string_view name) const { return kind == Kind::atom && text == name; }
   bool is_tuple(std::size_t size) const { return kind == Kind::tuple && items.size() == size; }

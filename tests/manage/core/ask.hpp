@@ -1,4 +1,4 @@
-// Returns the first step of a request, with the catalog of listings/surroundings.hpp.
+// Helpers that return the first step of a request, using the catalog of surroundings.hpp.
 #pragma once
 
 #include "manage/core/operation_table.hpp"
@@ -45,7 +45,7 @@ inline JsonValue value(const AdminFixture& fixture, std::string_view operation, 
   return **answer;
 }
 
-// A request of the HTTP API by an administrator.
+// Returns an HTTP API request made by an administrator.
 inline ApiRequest api_request(std::string_view method, std::string_view target, std::string_view body = "") {
   auto request = find_route(routes(), method, target);
   REQUIRE_MESSAGE(request.ok(), target);

@@ -11,7 +11,7 @@
 
 namespace warren::manage::testing {
 
-// Tags are text, vhosts have only names, and a binding of an exclusive queue is left over.
+// RabbitMQ 3.8: tags are a string, vhosts contain only names, and a binding of an exclusive queue is left over.
 inline constexpr std::string_view kVersion38 = R"({
   "rabbit_version": "3.8.9",
   "users": [
@@ -54,7 +54,7 @@ inline constexpr std::string_view kVersion38 = R"({
      "routing_key": "#", "arguments": {}}]
 })";
 
-// Tags are lists, and vhosts have descriptions.
+// RabbitMQ 3.11: tags are lists, and vhosts have descriptions.
 inline constexpr std::string_view kVersion311 = R"({
   "rabbit_version": "3.11.5", "rabbitmq_version": "3.11.5", "product_name": "RabbitMQ", "product_version": "3.11.5",
   "users": [
@@ -79,7 +79,7 @@ inline constexpr std::string_view kVersion311 = R"({
      "arguments": {}}]
 })";
 
-// Has further informational keys, and metadata only in their own object.
+// RabbitMQ 4.0: there are more informational keys, and metadata appears only in its own object.
 inline constexpr std::string_view kVersion40 = R"({
   "rabbit_version": "4.0.5", "rabbitmq_version": "4.0.5", "product_name": "RabbitMQ", "product_version": "4.0.5",
   "rabbitmq_definition_format": "cluster", "original_cluster_name": "rabbit@new", "explanation": "exported by a test",

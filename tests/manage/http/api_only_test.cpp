@@ -118,7 +118,7 @@ TEST_CASE_FIXTURE(StepFixture,
   CHECK(error("GET", "/api/nodes/x/memory") == "unknown node 'x'");
 }
 
-TEST_CASE_FIXTURE(StepFixture, "the logins at a node are added up over its shards") {
+TEST_CASE_FIXTURE(StepFixture, "authentication attempts at a node are added up over its shards") {
   const RequestStep first = step("GET", "/api/auth/attempts/a@h");
   const Rows rows{{"", {{"node", "a@h"}, {"auth_attempts_succeeded", 2}, {"auth_attempts_failed", 1}}},
                   {"", {{"node", "a@h"}, {"auth_attempts_succeeded", 3}, {"auth_attempts_failed", 0}}},

@@ -156,7 +156,7 @@ TEST_CASE("a queue cannot move to an unknown node, or a node in maintenance") {
   CHECK(request_error(fixture, "transfer_queue", transfer("q", "b@h")).kind == "cannot_move");
 }
 
-TEST_CASE("transfer_queue to a node without a copy begins a move") {
+TEST_CASE("transfer_queue to a node without a replica begins a move") {
   MirroredAdminFixture fixture;
   fixture.declare_on(NodeId(1), "plain");
   const RequestStep step = request_step(fixture, "transfer_queue", transfer("plain", "b@h"));

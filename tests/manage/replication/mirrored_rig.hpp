@@ -18,7 +18,7 @@ class MirroredAdminFixture : public AdminFixture {
     apply(broker::SetPolicy{"/", policy});
   }
 
-  // Whether the queue's mirror is in sync, as with a new queue.
+  // Sets whether the queue's mirror is in sync. It is for a new queue.
   void set_in_sync(std::string_view name, bool on) {
     const broker::QueueDefinition& one = queue(name);
     const NodeId mirror = one.mirrors.front();

@@ -45,7 +45,7 @@ TEST_CASE("equal mirrors are reported with the number of messages and the digest
   CHECK(to_json(*map.if_contains("mirrors")) == R"([{"node":"b@h","state":"same","compared_by_content":1234}])");
 }
 
-TEST_CASE("a queue without mirrors is reported as having one copy") {
+TEST_CASE("a queue without mirrors is reported as having one replica") {
   const VerifyTextFixture fixture;
   CHECK(fixture.message({}, "plain") ==
         "Queue 'plain' in vhost '/' has no mirrors: 1234 messages (digest 0000000000000abc)");

@@ -1,4 +1,4 @@
-"""Backups of single nodes and copies of members, and their restoration."""
+"""Backups of single nodes, copies of members' data directories, and restoring both."""
 
 import shutil
 
@@ -135,8 +135,8 @@ def test_an_offline_removal_keeps_the_restored_queues(cluster):
     assert drained_after_force(b) == [b"c", b"b", b"a"]
 
 
-def test_a_restored_member_replaces_no_newer_copy(cluster):
-    """After all nodes were killed at once, the old copies of one restored node lose against the intact ones."""
+def test_a_restored_member_replaces_no_newer_replica(cluster):
+    """After all nodes were killed at once, the outdated replicas of one restored node lose against the intact ones."""
     a, b, c = members = mirrored(cluster)
     b.declare(queue="m2", durable=True)
     a.ctl("backup", "--node-only", cluster.directory / "backup")
@@ -157,7 +157,7 @@ def test_a_restored_member_replaces_no_newer_copy(cluster):
 
 
 def test_an_empty_mirror_replaces_no_restored_queue(cluster):
-    """force_boot on a node without a copy makes it an empty mirror; the restored owner waits, and start_app keeps
+    """force_boot on a node without a replica makes it an empty mirror; the restored owner waits, and start_app keeps
     its messages."""
     a, *others = members = cluster.form("disc", "disc", "disc")
     policy(a, "exactly", 2, ha_sync_mode="automatic")

@@ -111,7 +111,8 @@ def test_five_nodes_under_load_are_restored_into_three_and_into_one(cluster):
 
 
 def test_a_backup_names_the_queues_that_it_would_lack(cluster):
-    """Without the only copy of a queue a backup fails and leaves nothing; without one of several it is complete."""
+    """A backup fails and leaves nothing if a queue's only replica is missing; it is complete if one of several is
+    missing."""
     a, b, c = cluster.form("disc", "disc", "disc")
     backup = cluster.directory / "backup"
     c.declare(queue="plain", durable=True)

@@ -149,7 +149,7 @@ def test_an_interim_response_is_not_the_answer(cluster, service):
         assert is_accepted(node, "ann", PASSWORD)
 
 
-def test_a_silent_service_delays_no_client_and_locks_no_local_user_out(cluster, service):
+def test_an_unresponsive_service_delays_no_client_and_locks_no_local_user_out(cluster, service):
     node = single(cluster, f"{CHAIN}{service.settings}auth_http.request_timeout = 4000\n").node
     channel = node.channel()
     service.is_awake.clear()

@@ -1,4 +1,4 @@
-"""Logins of external users in a real browser."""
+"""Single sign-on of external users in a real browser."""
 
 from tests.support.api import single
 from tests.support.auth.servers import Provider, Service

@@ -65,7 +65,7 @@ def test_a_refused_token_looks_like_a_wrong_password_and_only_the_log_has_the_re
         node.ctl("explain_login", "", token, exit_code=69, output=reason)
 
 
-def test_known_keys_serve_while_the_provider_is_silent_and_a_new_key_costs_one_download(cluster, provider):
+def test_known_keys_serve_while_the_provider_is_unresponsive_and_a_new_key_costs_one_download(cluster, provider):
     provider.is_awake.clear()
     node = single(cluster, CHAIN + provider.settings).node
     provider.is_awake.set()

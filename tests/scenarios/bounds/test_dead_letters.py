@@ -13,7 +13,7 @@ from tests.support.waiting import wait_for
 COUNT, BODY = 500, bytes(100_000)  # many times what one step publishes
 
 
-def test_letters_outlive_their_exclusive_queue(cluster):
+def test_dead_letters_outlive_their_exclusive_queue(cluster):
     node = cluster.node("a").start()
     node.declare(queue="dead", durable=True)
     channel = node.channel()
@@ -54,8 +54,9 @@ def test_an_auto_delete_queue_outlasts_the_messages_that_its_consumer_has_reject
     wait_for(lambda: sorted(node.queues()) == ["dead"] + ["source"] * is_declared_again, what="the unused queue is deleted")
 
 
-def test_letters_with_large_headers_wait_for_their_target(cluster):
-    """Each letter has its own headers, so these take 480 MB if they are made faster than their target takes them."""
+def test_dead_letters_with_large_headers_wait_for_their_target(cluster):
+    """Each dead letter has its own headers, so these take 480 MB if they are created faster than their target accepts
+    them."""
     node = cluster.node("a", "--shards", "1", *cluster.configured("vm_memory_high_watermark.absolute = 100MB")).start()
     channel = confirming(node, {})
     call(channel, "queue.declare", queue="dead", arguments={"x-max-length": 1})
@@ -77,8 +78,8 @@ def declare_dying(channel, queue, target):
     call(channel, "queue.declare", queue=queue, durable=True, arguments=arguments)
 
 
-def test_letters_wait_only_for_the_node_of_their_own_target(cluster):
-    """The letters for the frozen node are more than the memory may hold, and raise no alarm."""
+def test_dead_letters_wait_only_for_the_node_of_their_own_target(cluster):
+    """The dead letters for the frozen node exceed what memory may hold, and raise no alarm."""
     options = ("--shards", "1", *cluster.configured("vm_memory_high_watermark.absolute = 200MB"))
     a, b, _ = cluster.form("disc", "disc", "disc", options=options)
     b.declare(queue="far", durable=True)
@@ -96,7 +97,7 @@ def test_letters_wait_only_for_the_node_of_their_own_target(cluster):
     wait_for(lambda: count_of(channel, "far") == 250, PATIENCE_S, "the other letters arrive")
 
 
-def test_letters_for_a_frozen_node_outlive_their_exclusive_queue(cluster):
+def test_dead_letters_for_a_frozen_node_outlive_their_exclusive_queue(cluster):
     a, b, _ = cluster.form("disc", "disc", "disc", options=("--shards", "1"))
     b.declare(queue="far", durable=True)
     channel = confirming(a, {})
@@ -111,7 +112,7 @@ def test_letters_for_a_frozen_node_outlive_their_exclusive_queue(cluster):
     wait_for(lambda: count_of(observer, "far") == 60, PATIENCE_S, "all dead letters have arrived")
 
 
-def test_letters_that_were_held_do_not_wait_for_a_full_target(cluster):
+def test_dead_letters_that_were_held_do_not_wait_for_a_full_target(cluster):
     """A transient message is dead-lettered at most once, also after a pause. Otherwise its queue would grow for ever."""
     a, b, _ = cluster.form("disc", "disc", "disc", options=("--shards", "1"))
     b.declare(queue="far", durable=True, arguments={"x-max-length": 10, "x-overflow": "reject-publish"})
@@ -125,7 +126,7 @@ def test_letters_that_were_held_do_not_wait_for_a_full_target(cluster):
     wait_for(lambda: is_empty in a.rows("list_queues", "name", "messages"), PATIENCE_S, "the source is empty")
 
 
-def test_held_letters_leave_when_their_policy_is_cleared(cluster):
+def test_held_dead_letters_leave_when_their_policy_is_cleared(cluster):
     a, b, _ = cluster.form("disc", "disc", "disc", options=("--shards", "1"))
     b.declare(queue="far", durable=True)
     a.ctl("set_policy", "dead", "^source$", '{"dead-letter-exchange": "", "dead-letter-routing-key": "far"}')
@@ -159,7 +160,7 @@ def test_an_auto_delete_queue_that_waits_for_its_dead_letters_is_not_found(clust
     assert "source" in node.queues()
 
 
-def test_refused_letters_hold_up_no_other_vhost(cluster):
+def test_refused_dead_letters_hold_up_no_other_vhost(cluster):
     node = cluster.node("a", "--shards", "1").start()
     node.ctl("add_vhost", "other")
     node.ctl("set_permissions", "-p", "other", "guest", ".*", ".*", ".*")
@@ -242,7 +243,7 @@ def test_waiting_dead_letters_are_shown_over_http_and_as_a_metric(cluster):
     wait_for(lambda: shown() == (0, 0), what="the dead letters have left")
 
 
-def test_a_paused_target_delays_no_transient_letters_for_another(cluster):
+def test_a_paused_target_delays_no_transient_dead_letters_for_another(cluster):
     a, b, _ = cluster.form("disc", "disc", "disc", options=("--shards", "1"))
     b.declare(queue="far", durable=True)
     channel = confirming(a, {})

@@ -38,7 +38,7 @@ def test_a_stuck_dead_letter_target_holds_up_no_other_target(cluster, fault):
 
 
 @pytest.mark.parametrize("command", [("delete_queue", "source"), ("clear_policy", "dead")], ids=lambda command: command[0])
-def test_letters_for_a_stuck_target_outlive_their_source_and_its_policy(cluster, command):
+def test_dead_letters_for_a_stuck_target_outlive_their_source_and_its_policy(cluster, command):
     node = cluster.node("a", "--shards", "1").start()
     channel = confirming(node, {})
     for queue in ("stuck", "healthy"):

@@ -28,7 +28,8 @@ def minority(cluster):
 
 @pytest.mark.checklist("cluster", 34)
 def test_minority_refuses_definitions(cluster):
-    """When the majority has ended or is given up, every change of a definition fails at once, and the connection stays usable."""
+    """When a majority of the nodes has stopped or is considered failed, every definition change fails at once, and the
+    connection stays usable."""
     a, b, c = minority(cluster)
     channel = a.channel()
     for method, arguments in (

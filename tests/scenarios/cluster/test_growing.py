@@ -34,7 +34,7 @@ def warnings(node):
 
 
 def last_logged(cluster, pattern):
-    """Returns the time stamp of the latest such line of any node, or ''."""
+    """Returns the timestamp of the latest such line of any node, or ''."""
     lines = (line for node in cluster.nodes for line in node.log().splitlines() if re.search(pattern, line))
     return max(lines, default="").partition(" [")[0]
 
@@ -52,7 +52,7 @@ def check_even(node, count):
 
 
 def unreplicated_queues_of(node, owner):
-    """Returns the queues of which a part has its only copy on `owner`."""
+    """Returns the queues that have their only replica, or that of a partition, on `owner`."""
     found = set()
     for name, at in node.queues(columns=("name", "node")):
         if name.startswith("plain-partitions"):
@@ -115,7 +115,7 @@ def test_a_cluster_grows_loses_a_node_and_shrinks(cluster, kills):
 
 
 def test_a_member_that_stays_down_is_replaced(cluster):
-    """Without any command, and its node has no copy when it returns."""
+    """Without any command, and its node has no replica when it returns."""
     options = cluster.configured(PROMPT_REPAIR, "cluster_replace_member_after = 1000")
     a, b, c = declared_quorum(cluster.form("disc", "disc", "disc", options=options))
     fill(a, numbered(10))
@@ -138,8 +138,8 @@ def test_queues_of_a_definitions_file_get_all_their_members(cluster):
     await_members(a, "abc")
 
 
-def test_a_new_zone_gets_its_copies_without_a_command(cluster):
-    """With cluster_auto_rebalance, a queue whose copies are all in one zone moves one of them."""
+def test_a_new_zone_gets_its_replicas_without_a_command(cluster):
+    """With cluster_auto_rebalance, a queue whose replicas are all in one zone moves one of them."""
     east, west = (cluster.configured(PROMPT_REPAIR, "cluster_auto_rebalance = true", f"zone = {zone}") for zone in ("east", "west"))
     a, _, _ = declared_quorum(cluster.form("disc", "disc", "disc", options=east))
     joined(cluster, "d", a, *west)

@@ -244,7 +244,7 @@ def test_command_after_join_needs_no_pause(cluster):
     assert b.members("ram_nodes") == "b"
 
 
-def test_wiped_node_joins_unless_it_held_an_only_copy(cluster):
+def test_wiped_node_joins_unless_it_held_an_only_replica(cluster):
     """A wiped node that held the only replica of a queue rejoins only with --accept-loss."""
     a, b, c = cluster.form("disc", "disc", "disc")
     c.declare(queue="only", durable=True)

@@ -8,7 +8,7 @@ from tests.support.waiting import wait_for
 
 
 @pytest.mark.parametrize(("setting", "is_on"), [("", True), ("tcp_listen_options.keepalive = false", False)], ids=["default", "off"])
-def test_the_kernel_probes_silent_clients(cluster, setting, is_on):
+def test_the_kernel_probes_idle_clients(cluster, setting, is_on):
     """Clients have TCP keepalive unless tcp_listen_options.keepalive turns it off. In RabbitMQ it is off by default."""
     (a,) = cluster.form("disc", options=cluster.configured(setting))
     connection = a.connect()

@@ -93,7 +93,8 @@ def test_publisher_without_credit_learns_why_it_waits(cluster, missing):
 
 
 def test_waits_end_at_the_limit(cluster):
-    """After cluster_publish_timeout, publishes to a silent node are nacked or counted as lost, and requests fail."""
+    """After cluster_publish_timeout, publishes to an unresponsive node are nacked or counted as lost, and requests
+    fail."""
     a, _, c = cluster.form("disc", "disc", "disc", options=cluster.configured(SHORT_WAIT))
     c.declare(queue="q", durable=True)
     plain, confirmed = a.channel(), confirming(a.channel())
@@ -107,7 +108,7 @@ def test_waits_end_at_the_limit(cluster):
 
 
 def test_stop_logs_the_publishes_that_still_wait(cluster):
-    """A node that stops while publishes without confirms wait for a silent node logs their number."""
+    """A node that stops while publishes without confirms wait for an unresponsive node logs their number."""
     a, _, c = cluster.form("disc", "disc", "disc")
     c.declare(queue="q", durable=True)
     channel = a.channel()

@@ -77,7 +77,7 @@ def test_force_boot_is_refused_while_running(cluster):
 
 
 def test_force_boot_keeps_the_messages_of_a_queue_whose_move_it_has_missed(cluster):
-    """The former owner has erased its copy, so the new one gives all messages back."""
+    """The former owner has erased its replica, so the new owner sends all messages back."""
     a, b, c = cluster.form("disc", "disc", "disc")
     a.declare(queue="q", durable=True)
     confirming(a.channel()).publish_confirmed("q", b"kept", delivery_mode=2)

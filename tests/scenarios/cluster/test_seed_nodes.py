@@ -50,7 +50,7 @@ def test_first_seed_node_starts_alone(cluster):
 
 
 def test_first_seed_node_without_its_disk_rejoins(cluster):
-    """A first seed node that lost its disk and started alone gives up its unused cluster when the old one answers."""
+    """A first seed node that lost its disk and started alone abandons its unused cluster when the old one answers."""
     a, b, c = seed_nodes(cluster, "abc")
     for node in (a, b, c):
         node.launch()
@@ -190,7 +190,7 @@ def await_wait_for_data(node, queue):
     wait_for(lambda: text in node.rows("status")["waits_for"], what=f"{node.name} waits for its data")
 
 
-def test_node_that_lost_only_copies_of_replicated_queues_rejoins(cluster):
+def test_node_that_lost_only_replicas_of_replicated_queues_rejoins(cluster):
     """A node with an empty disk rejoins its cluster by itself if other nodes have all its queues."""
     a, b, c = with_mirrored_queue(cluster)
     kill_and_remove_data(b).start()
@@ -199,7 +199,8 @@ def test_node_that_lost_only_copies_of_replicated_queues_rejoins(cluster):
 
 
 def test_node_that_starts_without_its_volume_waits_for_it(cluster):
-    """A node with an empty directory does not replace a member with the only copy of a queue, so that can return."""
+    """A node with an empty data directory does not replace a member that holds a queue's only replica, so that the
+    member can return."""
     a, b, c = with_mirrored_queue(cluster)
     declare_with_message(b, "only on b")
     await_wait_for_data(kill_and_remove_data(b).launch(), "only on b")

@@ -92,7 +92,7 @@ def test_no_shard_of_a_cluster_syncs_allocates_or_removes_a_file(cluster, disks)
 
 
 def test_nodes_that_share_a_busy_disk_are_not_judged_failed(cluster, disks):
-    """Each sync takes seconds, and only one node has work. No node raises an alarm or gives up its queues."""
+    """Each fsync takes seconds, and only one node has work. No node raises an alarm or hands over its queues."""
     a, *_ = nodes = cluster.form("disc", "disc", "disc")
     a.declare(queue="m", durable=True)
     fill(a, [b"fast"])

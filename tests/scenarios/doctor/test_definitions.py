@@ -293,7 +293,7 @@ def test_forgotten_tracing_is_ended(cluster):
 
 
 def test_stopped_shovel_is_restarted(cluster):
-    """A shovel that has given up runs again."""
+    """A shovel that has stopped retrying runs again."""
     (a,) = healthy(cluster)
     a.ctl(
         "set_parameter",

@@ -321,7 +321,7 @@ def test_quorum_queue_gets_its_missing_members(cluster):
 
 
 def test_a_dead_node_is_one_problem(cluster):
-    """Queues that only lack a copy are counted in the problem of the node, and those that stop in one more."""
+    """Queues that only lack a replica are counted in the node's problem, and unavailable queues in a separate one."""
     a, b, c = healthy(cluster, *THREE)
     for number in range(12):
         a.declare(queue=f"q{number}", durable=True, arguments={"x-queue-type": "quorum"})

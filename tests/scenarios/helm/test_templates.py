@@ -120,7 +120,7 @@ def test_values_for_storage_and_scheduling_reach_the_pod():
     assert (claim["storageClassName"], claim["resources"]["requests"]["storage"]) == ("fast", "1Ti")
 
 
-def test_secrets_and_terms_for_logins_reach_the_nodes_and_the_check():
+def test_secrets_and_terms_for_authentication_reach_the_nodes_and_the_check():
     objects = render(logins={"secretName": "company"}, advancedConfig="[].")
     files = objects["ConfigMap", "warren"]["data"]
     assert "include /etc/rabbitmq-logins/*.conf" in files["rabbitmq.conf"]

@@ -3,7 +3,7 @@
 # helm in its path. Needs root, and the archives that tests/package/image.sh writes.
 #
 # A kubelet changes settings of the kernel and control groups of the whole machine. So all of it runs in namespaces, below the
-# control groups of this process, and with a read-only root. No link leaves its network, on which its lax logins rely.
+# control groups of this process, and with a read-only root. No link leaves its network, on which its lax authentication relies.
 source "$(dirname "$0")/../../../tools/lib.sh"
 cd "$ROOT"
 CACHE=${WARREN_TEST_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/warren-tests}

@@ -1,4 +1,4 @@
-"""Logins, methods, bodies and paths of the HTTP API."""
+"""Authentication, methods, bodies and paths of the HTTP API."""
 
 import gzip
 

@@ -55,7 +55,7 @@ def test_pages_of_other_sites_are_refused(cluster):
     api.user("u", "administrator").send("POST", "definitions", EMPTY_EXPORT, 204, Origin="https://mq.example", Host="mq.example")
 
 
-def test_allowing_all_origins_does_not_expose_stored_logins(cluster):
+def test_allowing_all_origins_does_not_expose_stored_credentials(cluster):
     """With allow_origins = *, scripts can send their own credentials, but forms and cookies are still refused."""
     api = single(cluster, "management.cors.allow_origins.1 = *\n")
     foreign = {"Origin": "http://evil.example"}

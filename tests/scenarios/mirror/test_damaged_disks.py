@@ -1,4 +1,4 @@
-"""Damage to the files of one node: the other copies of its queues repair it."""
+"""Damage to one node's files is repaired from the other replicas of its queues."""
 
 import os
 import random
@@ -217,7 +217,7 @@ def test_an_old_snapshot_of_the_owner_loses_nothing(cluster):
 
 
 def test_a_damaged_owner_with_an_unconfirmed_message_gives_way_to_its_mirrors(cluster):
-    """The owner's copy reaches further than those of its in-sync mirrors, but lacks confirmed messages."""
+    """The owner's replica reaches further than those of its in-sync mirrors, but lacks confirmed messages."""
     a, b, c = nodes = declared(cluster.form("disc", "disc", "disc"))
     fill(a, OLD)
     fill(a, NEW)
@@ -234,7 +234,8 @@ def test_a_damaged_owner_with_an_unconfirmed_message_gives_way_to_its_mirrors(cl
 
 
 def test_a_mirror_that_is_replaced_while_it_restarts_still_repairs_the_owner(cluster):
-    """With one mirror among three nodes, the third node takes the place of the mirror that has the only intact copy."""
+    """With one mirror among three nodes, the third node takes the place of the mirror that has the only intact
+    replica."""
     a, b, _ = nodes = cluster.form("disc", "disc", "disc")
     policy(a, "exactly", 2, ha_sync_mode="automatic")
     a.declare(queue=MIRRORED, durable=True)
@@ -247,7 +248,7 @@ def test_a_mirror_that_is_replaced_while_it_restarts_still_repairs_the_owner(clu
     assert drained(b) == OLD + NEW, "the messages"
 
 
-def test_copies_that_are_all_damaged_are_merged(cluster):
+def test_replicas_that_are_all_damaged_are_merged(cluster):
     """Each node loses other messages from its WAL; the replicated queues keep all of them, in their order."""
     a, b, c = nodes = with_queues(cluster)
     parts = [numbered(100, f"part {number}, message ") for number in range(5)]
@@ -264,7 +265,7 @@ def test_copies_that_are_all_damaged_are_merged(cluster):
     check_contents(b, sum(parts, []))
 
 
-def test_a_damaged_owner_without_a_mirror_in_sync_merges_the_copies(cluster):
+def test_a_damaged_owner_without_a_mirror_in_sync_merges_the_replicas(cluster):
     """Only the owner has the new messages, and only its former mirrors have all old ones; none is lost."""
     a, b, c = nodes = declared(cluster.form("disc", "disc", "disc"))
     fill(a, OLD)
@@ -280,7 +281,8 @@ def test_a_damaged_owner_without_a_mirror_in_sync_merges_the_copies(cluster):
 
 
 def test_a_node_that_has_missed_an_election_brings_its_messages_back(cluster):
-    """Two nodes serve from old copies. When the third one returns, every queue gets what only that one has, and nothing acked."""
+    """Two nodes serve from outdated replicas. When the third returns, every queue gains the messages that only that
+    node holds, but no acked ones."""
     # No short stall marks a node as down.
     a, b, c = nodes = with_queues(cluster, f"cluster_down_after = 3000\n{SHORT_TICK}\n")
     # The snapshot must lack only messages. The last entry of the controller is the end of c, which deletes this queue.
@@ -314,7 +316,7 @@ def check_not_given_up(asked, absent):
     asked.ctl("forget_cluster_node", absent.name, exit_code=69, output="may hold the last copies")
 
 
-def test_a_node_for_which_an_election_waits_is_not_given_up(cluster):
+def test_a_node_for_which_an_election_waits_is_not_forgotten(cluster):
     """Two members have lost the same message. The third one cannot be removed by mistake, and brings it back."""
     a, b, c = declared_quorum(cluster.form("disc", "disc", "disc"))
     fill(a, OLD)
@@ -333,8 +335,9 @@ def test_a_node_for_which_an_election_waits_is_not_given_up(cluster):
     assert drained(a) == OLD + NEW, "the messages"
 
 
-def test_a_node_for_which_a_repair_waits_is_not_given_up(cluster):
-    """Only an absent mirror has a corrupt chunk intact. Its copy outlasts the policy, and no backup calls itself complete."""
+def test_a_node_for_which_a_repair_waits_is_not_forgotten(cluster):
+    """Only an absent mirror holds an intact version of a corrupt chunk. Its replica outlasts the policy, and no backup
+    is reported as complete."""
     a, b, _ = cluster.form("disc", "disc", "disc", options=cluster.configured(SCRUBBED))
     policy(a, "nodes", [a.name, b.name])
     a.declare(queue=MIRRORED, durable=True)
@@ -351,7 +354,7 @@ def test_a_node_for_which_a_repair_waits_is_not_given_up(cluster):
     assert drained(a) == bodies, "the messages"
 
 
-def test_an_awaited_copy_outlasts_a_restart_of_the_owner(cluster):
+def test_an_awaited_replica_outlasts_a_restart_of_the_owner(cluster):
     """The owner forgets its repair, but the former mirror still supplies the message later, and brings no acked one back."""
     a, b, c = cluster.form("disc", "disc", "disc", options=cluster.configured(PAGED))
     policy(a, "nodes", [a.name, b.name])
@@ -374,7 +377,7 @@ def test_an_awaited_copy_outlasts_a_restart_of_the_owner(cluster):
 
 
 def test_a_corrupt_chunk_is_repaired_when_it_is_read(cluster):
-    """An owner that cannot read a chunk gets its messages from another copy, and its consumer misses none."""
+    """An owner that cannot read a chunk gets its messages from another replica, and its consumer misses none."""
     a, _, _ = with_queues(cluster, PAGED)
     for repairs, queue in enumerate((MIRRORED, QUORUM)):
         bodies = padded(1000, f"{queue} ")

@@ -1,4 +1,4 @@
-"""Events after which one intact copy of a queue is left: the cluster keeps it, and serves it."""
+"""Events that leave one intact replica of a queue: the cluster keeps it, and serves it."""
 
 import re
 import signal
@@ -26,7 +26,7 @@ OLD, NEW = numbered(20, "old"), numbered(20, "new")
 
 
 def with_one_mirror(nodes):
-    """Node a owns the queue m. Returns the node with its mirror, and the one without a copy."""
+    """Node a owns the queue m. Returns the node with its mirror, and the one without a replica."""
     a, *others = nodes
     policy(a, "exactly", 2)
     a.declare(queue="m", durable=True)
@@ -58,7 +58,7 @@ def test_the_successor_of_a_mirror_catches_up(cluster):
     assert drained(spare) == OLD + NEW, "the messages"
 
 
-def test_a_paused_mirror_keeps_its_copy_until_its_successor_has_one(cluster):
+def test_a_paused_mirror_keeps_its_replica_until_its_successor_has_one(cluster):
     """If the owner is lost for good before the successor of a paused mirror is in sync, no message is lost."""
     slow = cluster.configured("mirroring_sync_max_throughput = 1")
     a, _, _ = nodes = cluster.form("disc", "disc", "disc", options=slow)
@@ -108,7 +108,7 @@ def with_bad_sector(cluster, *kinds):
     return disks, a, bodies
 
 
-def test_an_unreadable_chunk_is_fetched_from_another_copy(cluster):
+def test_an_unreadable_chunk_is_fetched_from_another_replica(cluster):
     """A sector that answers with an I/O error is repaired like one with wrong bytes."""
     _, a, bodies = with_bad_sector(cluster, "disc", "disc", "disc")
     await_equal_copies(a, 3)
@@ -116,8 +116,8 @@ def test_an_unreadable_chunk_is_fetched_from_another_copy(cluster):
     assert drained(a) == bodies, "the messages"
 
 
-def test_the_only_copy_of_an_unreadable_chunk_is_kept(cluster):
-    """A read error of the only copy is logged, and the messages arrive when it has passed."""
+def test_the_only_replica_of_an_unreadable_chunk_is_kept(cluster):
+    """A read error on the only replica is logged, and the messages arrive once the error has passed."""
     disks, a, bodies = with_bad_sector(cluster, "disc")
     channel = a.channel()
     channel.consume("m", no_ack=True)

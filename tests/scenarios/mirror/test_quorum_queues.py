@@ -159,8 +159,8 @@ def test_any_majority_has_all_messages_after_a_crash(cluster):
 
 
 def test_force_boot_lets_one_member_serve(cluster):
-    """After force_boot the only remaining member serves its copy. The others join it when they return, and republish
-    theirs as flagged copies, because it may lack confirmed messages."""
+    """After force_boot, the only remaining member serves its replica, which may lack confirmed messages. The others
+    rejoin when they return, and republish their messages as flagged duplicates."""
     a, b, c = declared_quorum(three(cluster))
     fill(a, OLD)
     await_equal_copies(a, 3)  # a confirm does not show that c has the message

@@ -51,7 +51,7 @@ def test_rolling_kills_under_load_lose_nothing(cluster):
 
 
 def test_failovers_are_not_noticed(cluster):
-    """Clients of a surviving node get no nack and no second copy when the owner is killed twice in a row."""
+    """Clients of a surviving node get no nack and no duplicate when the owner is killed twice in a row."""
     members = mirrored(cluster)
     history = History()
     for turn in range(2):

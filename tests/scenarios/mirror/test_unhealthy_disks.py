@@ -1,4 +1,4 @@
-"""The syncs of one node of three hang or fail. Clients of a quorum queue continue."""
+"""The fsyncs of one node of three hang or fail. Clients of a quorum queue continue."""
 
 import concurrent.futures
 
@@ -22,8 +22,8 @@ def disks(cluster):
 
 
 @pytest.mark.parametrize("fault", [HANGS, FAILS], ids=["hang", "fail"])
-def test_a_member_with_a_unhealthy_disk_stops_no_publisher(cluster, disks, fault):
-    """The two other members confirm, and the unhealthy one catches up when its disk is well."""
+def test_a_member_with_an_unhealthy_disk_stops_no_publisher(cluster, disks, fault):
+    """The two other members confirm, and the unhealthy one catches up when its disk recovers."""
     a, b, c = declared_quorum(cluster.form("disc", "disc", "disc"))
     fill(a, BEFORE)
     disks.set(c.process.pid, fault)

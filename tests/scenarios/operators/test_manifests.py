@@ -30,7 +30,7 @@ def test_compose_file_needs_a_password_to_leave_localhost(cluster):
     assert result.returncode == 78 and "set WARREN_PASSWORD" in result.stderr
 
 
-def test_compose_file_keeps_three_copies(cluster):
+def test_compose_file_keeps_three_replicas(cluster):
     """The nodes of compose.yaml share a secret that is not published, and are ready when all have joined. A queue
     without a type survives the loss of its owner."""
     variables = {"WARREN_USER": "admin", "WARREN_PASSWORD": SECRET, "WARREN_ADDRESS": "0.0.0.0"}

@@ -137,7 +137,7 @@ def test_hand_over_continues_after_a_restart_of_its_source(cluster):
 
 
 def test_a_full_consumer_holds_only_its_own_keys(cluster):
-    """A consumer that never acks gives up the messages that it had no room for, without the redelivered flag."""
+    """A consumer that never acks releases the messages that it had no room for, without the redelivered flag."""
     node, keys = alone(cluster, 4)
     fill(node, keys, 3)
     (stuck,) = bodies(take(consumer(node, "old", prefetch=1), 1, acks=False))

@@ -108,7 +108,7 @@ def test_a_policy_partitions_a_queue_in_use(cluster):
 
 
 def test_rebalance_moves_partitions_to_a_new_node(cluster):
-    """Partitions without mirrors move with their messages, leave no copy, and keep their consumers."""
+    """Partitions without mirrors move with their messages, leave no replica behind, and keep their consumers."""
     (a,) = cluster.form("disc")
     keys = declare(a, 6)
     fill(a, keys, 50)

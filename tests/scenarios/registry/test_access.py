@@ -1,4 +1,4 @@
-"""Logins, tokens and permissions."""
+"""Authentication, tokens and permissions."""
 
 import time
 import urllib.error

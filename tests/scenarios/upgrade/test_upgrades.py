@@ -93,7 +93,7 @@ def test_large_bodies_pass_between_versions(cluster):
             products.publish(channel, body, exchange="amq.fanout")
             expected += [body] * len(sources)
         wait_for(lambda channel=channel: products.count_of(channel, "dead") >= len(expected), what="the letters arrive")
-    # A letter whose source moves before its ack arrives twice.
+    # A dead letter arrives twice if its source queue moves before the ack.
     arrived = collections.Counter(drained(a, "dead"))
     assert arrived.keys() == set(expected) and min(arrived.values()) >= len(sources), sorted(arrived.values())
 
@@ -112,7 +112,7 @@ def test_features_wait_for_all_members(cluster):
     c.version = BASELINE
     c.launch()
     wait_for(lambda: not c.alive(), what="the older version ends")
-    # It reads its WAL before it knows the level, so a record of a new feature can stop it first.
+    # It reads its WAL before it knows the feature level, so a record of a new feature can stop it first.
     assert re.search("a downgrade is no longer possible|a newer version of Warren wrote it", c.log())
     c.version = NEXT
     assert drained(c.start(), "kept") == KEPT

@@ -18,7 +18,7 @@ from tests.support.waiting import wait_for
 
 pytestmark = needs_versions
 
-# These have one copy, so they are unavailable while their node restarts. They are read at the end.
+# These queues have one replica, so they are unavailable while their node restarts. They are read at the end.
 UNREPLICATED = ("plain", "plain-partitions")
 SHOVEL = {"src-uri": "amqp://", "src-queue": "mirrored-inbox", "dest-uri": "amqp://", "dest-queue": "quorum-outbox"}
 RATE = 40  # publishes per second and queue

@@ -91,7 +91,7 @@ def test_an_operator_works_on_a_loaded_cluster(cluster):
     browser.check_console()
 
 
-def test_a_connection_has_a_chart_and_silent_nodes_are_named(cluster):
+def test_a_connection_has_a_chart_and_unresponsive_nodes_are_named(cluster):
     """The chart of a connection has points, and its page names a node that does not answer."""
     a, b, _ = operated(cluster, ("a", "b", "c"))
     with contextlib.closing(a.connect()):

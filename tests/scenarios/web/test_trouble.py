@@ -27,7 +27,7 @@ def await_copies(browser, **wanted):
 
 
 def test_every_page_shows_a_dead_node_and_an_alarm(cluster):
-    """The banner, the copies of each kind of queue and one problem; a user who only manages gets the banner too."""
+    """The banner, the replicas of each kind of queue and one problem; a user who only manages gets the banner too."""
     a, b, c = operated(cluster, ("a", "b", "c"))
     Api(a).user("ann", "management")
     policy(a, pattern="^m$", ha_sync_mode="automatic")
@@ -72,7 +72,7 @@ def test_every_page_shows_a_dead_node_and_an_alarm(cluster):
     browser.check_console()
 
 
-def test_an_action_that_drops_copies_or_messages_asks_first(cluster):
+def test_an_action_that_drops_replicas_or_messages_asks_first(cluster):
     """A conversion, a policy that takes mirrors away and one with a limit; a harmless policy is set at once."""
     a, _, _ = operated(cluster, ("a", "b", "c"))
     api = Api(a)

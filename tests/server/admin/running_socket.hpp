@@ -68,7 +68,7 @@ class RawClient {
       bytes.remove_prefix(static_cast<std::size_t>(sent));
     }
   }
-  // Returns the next line; empty: the connection is closed.
+  // Returns the next line, or an empty string if the connection is closed.
   std::string read_line() {
     std::string text;
     for (char c = 0; ::recv(socket_, &c, 1, 0) == 1 && c != '\n';) text += c;

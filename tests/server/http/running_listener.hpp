@@ -19,7 +19,7 @@
 
 namespace warren::server::testing {
 
-// Its login admits every client with credentials.
+// Returns a site that authenticates every client with credentials.
 inline std::shared_ptr<const HttpSite> site_of(HttpRequestHandler on_request,
                                                const HttpListenerSettings& settings = {}) {
   const auto admit = [](const HttpCaller&, const auto& request, const HttpResultHandler& answer) {
@@ -50,7 +50,7 @@ class RunningListener {
 
   // Sends the bytes and returns everything received until the connection closes.
   std::string send_request(std::string_view bytes) const { return exchange(bytes, true); }
-  // The client may send more, so the listener waits for it.
+  // Like send_request(), but leaves the connection open for writing, so the listener waits for more.
   std::string send_unfinished(std::string_view bytes) const { return exchange(bytes, false); }
 
  private:

@@ -116,7 +116,7 @@ TEST_CASE("an identity that cannot be written is an error") {
   CHECK(written.error().starts_with("cannot create /nonexistent/node"));
 }
 
-TEST_CASE("a provisional identity can be given up and erased") {
+TEST_CASE("a provisional identity can be abandoned and erased") {
   const TemporaryDirectory directory;
   const std::string data_dir = directory.file(".");
   StoredIdentity stored = sample();

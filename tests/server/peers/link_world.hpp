@@ -21,7 +21,7 @@ constexpr std::uint64_t kCluster = 11;
 struct PeersFixture {
   boost::asio::io_context io;
 
-  // Runs until the condition is true. False: timeout.
+  // Runs until the condition is true. Returns false on timeout.
   bool run_until(const std::function<bool()>& condition, std::chrono::milliseconds timeout = std::chrono::seconds(20)) {
     const auto deadline = std::chrono::steady_clock::now() + timeout;
     while (!condition() && std::chrono::steady_clock::now() < deadline) {
@@ -83,7 +83,7 @@ struct PeerNode {
     peers->on_secrets_changed();
   }
   bool received_all(NodeId from, std::uint64_t count) { return batches[from].size() >= count; }
-  // The batches came in order, each once.
+  // Whether the batches arrived in order, each exactly once.
   bool received_in_order(NodeId from, std::uint64_t first = 1) {
     return std::all_of(batches[from].begin(), batches[from].end(), [&](std::uint64_t seen) { return seen == first++; });
   }
@@ -98,13 +98,14 @@ struct PeerNode {
   manage::ClusterSecrets secrets;
   std::map<NodeId, std::vector<std::string>> control;
   std::map<NodeId, std::vector<std::uint64_t>> batches;
-  std::map<std::pair<ShardIndex, ShardIndex>, std::vector<std::uint64_t>> by_shards;  // the sending and the receiving
-  std::uint64_t events = 0;                                                           // batches and resets so far
+  // Keyed by the sending and the receiving shard.
+  std::map<std::pair<ShardIndex, ShardIndex>, std::vector<std::uint64_t>> by_shards;
+  std::uint64_t events = 0;  // batches and resets so far
   std::map<ShardIndex, std::uint64_t> last_batch_at;
   std::map<ShardIndex, std::uint64_t> last_reset_at;
   std::int64_t bytes = 0;
   std::vector<broker::MessageRef> published;
-  std::map<NodeId, int> resets;                      // of all shards together
+  std::map<NodeId, int> resets;                      // summed over all shards
   std::map<NodeId, int> process_ends;                // resets because the process ended
   std::map<NodeId, std::uint64_t> closed_processes;  // processes whose port is closed
   std::map<NodeId, std::uint64_t> connected_processes;

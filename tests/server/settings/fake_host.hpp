@@ -15,7 +15,7 @@ namespace warren::server {
 
 struct FakeHost {
   using Texts = std::map<std::string, std::string>;
-  static constexpr const char* kUnreadable = "(unreadable)";  // as the text of a file
+  static constexpr const char* kUnreadable = "(unreadable)";  // a file with this content cannot be read
 
   Texts files = {};  // a file's directory needs no entry
   Texts variables = {};

@@ -25,7 +25,7 @@ struct SocketPair {
   boost::asio::ip::tcp::socket accepting;
 };
 
-// Runs until the condition is true. False: timeout.
+// Runs until the condition is true. Returns false on timeout.
 template <class Condition>
 bool run_until(boost::asio::io_context& io, const Condition& condition) {
   for (const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(20); !condition();) {

@@ -266,7 +266,8 @@ TEST_CASE_FIXTURE(Shovelling, "a destination queue that is deleted under a shove
   CHECK(b.take("out") == "abc");
 }
 
-TEST_CASE_FIXTURE(Shovelling, "heartbeats detect a silent destination, and delete-after counts across the reconnect") {
+TEST_CASE_FIXTURE(Shovelling,
+                  "heartbeats detect an unresponsive destination, and delete-after counts across the reconnect") {
   a.fill("in", "ab");
   start(R"("dest-queue":"out","src-delete-after":3)");
   b.cut(true);

@@ -22,13 +22,13 @@ struct FakeNode {
   std::string name = "a@h";
   std::string program = "warrenctl";
   std::string url = {};                                      // "USER at HOST:PORT", if the node was reached by URL
-  std::function<Response(const OperationRequest&)> respond;  // null: `responses`, in order
+  std::function<Response(const OperationRequest&)> respond;  // if null, `responses` are used in order
   std::deque<Response> responses;
   std::vector<OperationRequest> requests;
   std::optional<std::int64_t> pid = 4242;
-  std::int64_t exits_at_ms = 0;                   // end of the process
+  std::int64_t exits_at_ms = 0;                   // when the simulated process exits
   std::int64_t now_ms = 0;                        // advanced by pauses
-  std::map<std::string, std::string> files = {};  // of the tool, by path; "-" is standard input
+  std::map<std::string, std::string> files = {};  // the tool's files, by path; "-" is standard input
   std::vector<std::string> connections = {};      // "HOST:PORT" of tested listeners
   std::uint16_t closed_port = 0;                  // refuses connections
   std::vector<std::string> progress = {};         // what a terminal would have shown

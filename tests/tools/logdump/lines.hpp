@@ -1,4 +1,4 @@
-// Collects printed lines in one text.
+// Collects printed lines in one string.
 #pragma once
 
 #include <string>

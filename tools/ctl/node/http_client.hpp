@@ -18,7 +18,7 @@ struct NodeUrl {
   std::string password = "guest";
   bool has_tls = false;
   std::string ca_file = {};  // if empty, the system's certificate authorities are used
-  std::string prefix = {};  // the prefix of all paths
+  std::string prefix = {};   // the prefix of all paths
 };
 
 // Extracts the address and credentials from the URL. Returns nullopt if its host or user is empty.

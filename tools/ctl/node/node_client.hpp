@@ -13,7 +13,7 @@ namespace warren::ctl {
 struct ConnectError {
   enum class Kind : std::uint8_t {
     unreachable,  // the request was not sent; `why` is the text of the diagnostics
-    denied,  // the request was not sent, because this user may not access the node
+    denied,       // the request was not sent, because this user may not access the node
     timed_out,
     broken,  // the connection closed before the response
   };

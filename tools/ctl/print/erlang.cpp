@@ -45,7 +45,7 @@ bool take_prefix(std::string_view& text, std::string_view prefix) {
   return true;
 }
 
-// Takes the rest of a binary whose <<" has been taken, and returns it in quotes.
+// Consumes the rest of an Erlang binary, after its opening <<", and returns its content in double quotes.
 std::string take_binary(std::string_view& text) {
   std::string quoted = "\"";
   while (!text.empty() && !take_prefix(text, "\">>")) {
@@ -107,7 +107,7 @@ std::string erlang_term(const JsonValue& value) {
 }
 
 std::string erlang_cluster_status(const JsonMap& status) {
-  // To RabbitMQ's tools, a witness is a node without definitions on its disk.
+  // RabbitMQ's tools do not know witnesses, so they are listed as ram nodes: neither stores definitions on disk.
   JsonList in_memory = list_of(status, "ram_nodes");
   for (const JsonValue& witness : list_of(status, "witness_nodes")) in_memory.push_back(witness);
   Terms by_type{term_pair("disc", erlang_atoms(list_of(status, "disk_nodes")))};
@@ -136,7 +136,7 @@ std::string without_error_term(std::string_view message) {
   const std::string_view tag = message.substr(begin + 2, tag_end - begin - 2);
   if (tag.find_first_not_of("abcdefghijklmnopqrstuvwxyz_") != std::string_view::npos) return std::string(message);
   std::string text(message.substr(tag_end + 3, message.size() - tag_end - 5));
-  // A term with two texts has a value and what is wrong with it.
+  // If the term contains two strings, the first is the offending value and the second says what is wrong with it.
   if (const std::size_t between = text.rfind("', '"); between != std::string::npos)
     text = fmt::format("'{}': {}", text.substr(0, between), text.substr(between + 4));
   else

@@ -25,7 +25,7 @@ enum class Action : std::uint8_t {
 struct Key {
   std::string_view name;
   bool is_required = false;
-  bool is_json = false;  // if false, the value is sent as a string
+  bool is_json = false;                        // if false, the value is sent as a string
   std::optional<std::string_view> usual = {};  // the default value; without one, the field is omitted
   std::string_view alternative = {};           // a key that makes this one unnecessary
 };
@@ -41,7 +41,7 @@ struct CommandRow {
   std::string_view result = {};           // the word after the kind in the confirmation
   bool is_per_vhost = false;              // --vhost adds its value to the path
   std::vector<std::string> columns = {};  // the default columns; empty for all
-  std::string_view json_column = {};  // an object shown as one column, instead of one column per field
+  std::string_view json_column = {};      // an object shown as one column, instead of one column per field
 };
 
 // Returns all commands, in the order of the help.

@@ -16,10 +16,10 @@ namespace warren::ctl::rabbitmqadmin {
 // The request of a command, and what is needed to show its response.
 struct Plan {
   const CommandRow* command = nullptr;
-  std::string path;  // starts with /api, and includes the query
-  JsonMap fields;  // the body's fields; `publish` may still lack its payload
+  std::string path;                  // starts with /api, and includes the query
+  JsonMap fields;                    // the body's fields; `publish` may still lack its payload
   std::vector<std::string> columns;  // empty: all
-  std::string file;  // the file for definitions or for the payload of `get`, if any
+  std::string file;                  // the file for definitions or for the payload of `get`, if any
 };
 
 // Builds the request from the words that are not options. Fails if the command or a key is unknown, a key is missing,

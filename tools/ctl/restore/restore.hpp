@@ -18,7 +18,7 @@ struct RestoreEnvironment {
 struct RestoreReport {
   JsonList rows;                  // one for each queue, with the columns of the command
   std::vector<std::string> gaps;  // clauses about messages that are not restored
-  bool has_added_vhost = false;  // the restore created the vhost, which has no permissions yet
+  bool has_added_vhost = false;   // the restore created the vhost, which has no permissions yet
 };
 
 // `arguments`: the arguments of either command. An error does not undo what was already restored.

@@ -51,8 +51,8 @@ std::uint64_t count_messages(const broker::QueueContents& contents) {
   return count;
 }
 
-// Returns false if `visit` has. No chunk spans a message of its level that is outside, so the first position of each
-// chunk gives its place among those.
+// Returns false if `visit` did. A chunk never spans a message of the same priority that is stored elsewhere, so a
+// chunk's first position determines its order among such messages.
 bool visit_messages(QueueId queue, const broker::QueueContents& contents, persist::Store& store,
                     const SavedData::Visit& visit) {
   const broker::ChunkIndex& chunks = contents.storage->chunks();
@@ -183,7 +183,7 @@ bool SavedData::is_incomplete(const std::string& vhost, std::string_view queue) 
   const NodeId node = state_->identity.id;
   return node && std::ranges::any_of(state_->parts_of(vhost, queue), [&](QueueId id) {
            const broker::QueueDefinition* part = state_->catalog->queue(id);
-           // A node that stops in order loses its place, but keeps its copy with a stamp.
+           // A node that shuts down cleanly loses its role, but keeps its replica together with a replica version.
            const auto replica = state_->queues.find(id);
            const bool has_caught_up = replica != state_->queues.end() && replica->second.replica.version.epoch;
            return !has_caught_up && (part == nullptr || (part->owner != node && !contains(part->in_sync, node)));

@@ -17,7 +17,7 @@ struct Counters {
   std::uint64_t returned = 0;
   std::uint64_t delivered = 0;
   std::uint64_t redelivered = 0;
-  std::uint64_t cancelled = 0;  // consumers that the broker cancelled
+  std::uint64_t cancelled = 0;   // consumers that the broker cancelled
   bool measuring = false;        // latencies are recorded
   Histogram latency_ns;          // from the intended time of sending to the arrival
   Histogram confirm_latency_ns;  // from the intended time of sending to the confirm

@@ -81,7 +81,7 @@ class Publisher {
   bool stopped_ = false;
 
   std::vector<std::uint64_t> missing_;  // the number of returned or nacked messages, by index in keys_
-  amqp::ContentAssembler content_;  // assembles returned messages
+  amqp::ContentAssembler content_;      // assembles returned messages
 };
 
 }  // namespace warren::perf

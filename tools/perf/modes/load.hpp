@@ -53,7 +53,7 @@ class Load {
   std::vector<std::unique_ptr<Publisher>> publishers_;
   std::vector<std::unique_ptr<PerfConsumer>> consumers_;
   std::vector<bool> is_write_watched_;  // by index: publishers, then consumers
-  double declare_s_ = 0;  // the time taken to declare queues, exchange and bindings
+  double declare_s_ = 0;                // the time taken to declare queues, exchange and bindings
   int poll_ = -1;
   std::uint64_t deliveries_per_message_ = 1;
 
