@@ -59,7 +59,7 @@ class AmqpListeners {
   const std::vector<std::unique_ptr<ShardThread>>& threads_;
   const std::function<void()> on_change_;
   DescriptorLimit descriptors_{raise_descriptor_limit()};
-  std::shared_ptr<TlsServer> tls_;  // null: no listener uses TLS
+  std::shared_ptr<TlsServer> tls_;  // null if no listener uses TLS
   ClientHandshakes handshakes_;
   std::vector<std::unique_ptr<AmqpListener>> listeners_;
   std::atomic<std::size_t> next_shard_ = 0;

@@ -71,7 +71,7 @@ class ClientHandshakes {
   const ReadyHandler on_ready_;
   const std::size_t pending_max_;
   Crowd crowd_;
-  std::map<std::uint64_t, PendingClientRef> pending_;  // in the order of their start
+  std::map<std::uint64_t, PendingClientRef> pending_;  // in the order in which they started
   std::uint64_t last_number_ = 0;
   boost::asio::steady_timer timer_;  // runs while clients are pending
   std::chrono::steady_clock::time_point log_period_began_{};

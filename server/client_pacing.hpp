@@ -22,7 +22,7 @@ class ClientPacing {
   struct Client {
     Instant bulk_until = 0;
     std::uint32_t turn_bytes = 4 * kBulkBytes;  // input that takes about one short turn
-    std::uint32_t written_bytes = 0;            // since the last read, up to kBulkBytes
+    std::uint32_t written_bytes = 0;            // bytes written since the last read, up to kBulkBytes
   };
   // The time that processing one input took.
   struct Work {

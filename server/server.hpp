@@ -135,7 +135,7 @@ class Server {
   std::unique_ptr<HttpServer> http_server_;
   std::unique_ptr<NodeDisk> disk_;         // after the threads, so that its work ends before they are destroyed
   std::unique_ptr<BackupRunner> backups_;  // declared after the disk and the shards, which its threads use
-  std::unique_ptr<BackupScheduler> backup_scheduler_;  // null: no backups are scheduled
+  std::unique_ptr<BackupScheduler> backup_scheduler_;  // null if no backups are scheduled
 };
 
 }  // namespace warren::server

@@ -94,7 +94,7 @@ class Link {
   // Declares the queue unless it exists, in which case it is used as it is. `then` receives its number of ready
   // messages. Requires: the name outlives the connection.
   static void ensure_queue(Client& client, amqp::QueueDeclare wanted, std::function<void(std::uint32_t)> then);
-  // Requires: !is_consuming(), and the method has a tag.
+  // Starts consuming at the source. Requires: !is_consuming(), and `method` contains a consumer tag.
   void consume(amqp::BasicConsume method, std::uint64_t prefetch_max, Then then = {},
                Client::ErrorHandler on_error = {});
   // Stops the deliveries. If the consumer is kept, further deliveries are ignored, and are requeued when the connection
@@ -154,7 +154,7 @@ class Link {
   bool is_reading_ = true;      // whether the source is being read
   std::uint64_t prefetch_max_ = UINT16_MAX;
   std::string consumer_tag_;
-  bool ignores_deliveries_ = false;             // for the rest of this connection; see cancel()
+  bool ignores_deliveries_ = false;             // set for the rest of this connection; see cancel()
   std::map<std::string, std::uint64_t> marks_;  // marks that may not be in the catalog yet
   Instant report_at_ = kNever;
   Instant finish_at_ = kNever;

@@ -116,7 +116,7 @@ class Supervisor {
   Conditions conditions_;
   bool has_yielded_ = false;                  // set from being cut off until there is a leader again
   std::optional<Instant> starts_held_until_;  // no link starts until then, because its former node may still run it
-  std::multimap<Instant, Cleanup> cleanups_;  // by the time of their next attempt
+  std::multimap<Instant, Cleanup> cleanups_;  // keyed by the time of their next attempt
   std::size_t running_cleanups_ = 0;
   std::map<LinkKey, Entry> entries_;
   std::map<std::uint32_t, Running> running_;

@@ -1,4 +1,4 @@
-// Errors of operations, with the texts and codes of RabbitMQ.
+// Errors of operations, with the messages and codes of RabbitMQ.
 #pragma once
 
 #include <string>

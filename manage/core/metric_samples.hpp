@@ -21,7 +21,7 @@ struct SamplePage {
 
   std::string labels;                     // the labels of all objects, concatenated
   std::vector<std::uint32_t> label_ends;  // for each object, where its labels end in `labels`
-  std::vector<double> values;             // by object, then by metric
+  std::vector<double> values;             // indexed by object, then by metric
 
   std::string_view labels_of(std::size_t object) const {
     const std::size_t begin = object == 0 ? 0 : label_ends[object - 1];

@@ -44,10 +44,10 @@ struct ImportFile {
   std::string json;
   std::string vhost;  // see ImportContext::only
   std::uint32_t salt = 0;
-  bool is_balanced = false;  // as in ImportContext
+  bool is_balanced = false;  // see ImportContext::is_balanced
   // The file comes from load_definitions, so the changes are attributed to the broker.
   bool is_from_configuration = false;
-  bool returns_counts = false;  // as in ImportDefinitions
+  bool returns_counts = false;  // see ImportDefinitions::returns_counts
 };
 
 struct StopProcess {};

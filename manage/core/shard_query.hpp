@@ -148,7 +148,7 @@ struct ShardQuery {
   // If not empty, only the connections or totals of this account (access::Principal). For `job_start`, the job's
   // author.
   std::string user = {};
-  std::string reason = {};  // for `closing`: sent to the clients
+  std::string reason = {};  // for `closing`: the reason sent to the clients
   // If samples are requested, each counter is a list: its current value, followed by the samples.
   SampleRanges samples = {};
   // Restricts `queues` to these queues and their partitions. Only their owners are queried, and each row's sort key is
@@ -201,7 +201,7 @@ inline constexpr std::string_view kActiveConsumer = "active_consumer";
 
 struct Row {
   std::string sort_key;
-  JsonMap cells;  // by column, in the requested order
+  JsonMap cells;  // keyed by column, in the requested order
 };
 using Rows = std::vector<Row>;
 

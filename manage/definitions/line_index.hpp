@@ -21,8 +21,9 @@ class LineIndex {
  private:
   void on_token(char c);
 
-  std::map<std::string, std::vector<std::uint32_t>, std::less<>> lines_;  // by list, then by element
-  std::string key_;                                                       // the last string in the outermost object
+  // Line numbers, keyed by list and indexed by element.
+  std::map<std::string, std::vector<std::uint32_t>, std::less<>> lines_;
+  std::string key_;  // the last string in the outermost object
   std::uint32_t line_ = 1;
   int depth_ = 0;
   bool is_in_string_ = false;

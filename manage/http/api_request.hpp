@@ -40,8 +40,8 @@ struct ApiRequest {
   bool existed = false;                      // the object of a PUT exists already
   bool creates_only = false;                 // "If-None-Match: *" was sent: a PUT must not replace an object
   std::optional<HttpResponse> refusal = {};  // set if the user may not make this request
-  std::string login_token = {};              // for Route::issues_token, if the request has a password
-  WallSeconds login_end_s = 0;  // when the request's login cookie expires; 0 if the request used a password
+  std::string login_token = {};  // the token to issue for Route::issues_token, if the request carries a password
+  WallSeconds login_end_s = 0;   // when the request's login cookie expires; 0 if the request used a password
 };
 
 // Parses a query string such as "a=1&b=x%20y". Invalid escapes are kept as they are.

@@ -148,7 +148,7 @@ struct Operation {
   ResultShape shape = ResultShape::nothing;
   std::string_view banner = {};  // {name} is replaced with that argument, {node} with the node's name
   int timeout_s = 0;             // 0: no timeout
-  ColumnSpecs columns = {};      // for ResultShape::rows
+  ColumnSpecs columns = {};      // the columns of a ResultShape::rows result
   std::initializer_list<std::string_view> shown = {};  // the default columns; empty for all
   // For an operation without columns: returns sample response objects, which the real code computes from made-up
   // inputs. The references take field names and types from them. A nullable field is null in at least one sample.

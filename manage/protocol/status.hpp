@@ -58,7 +58,7 @@ struct MemberStatus {
   bool running = false;
   bool draining = false;
   std::string version;                  // empty if unknown
-  std::vector<Listener> listeners;      // for running members whose listeners are known
+  std::vector<Listener> listeners;      // set only for running members whose listeners are known
   std::vector<std::string> alarms;      // "memory", "disk", ...
   std::vector<std::string> cannot_see;  // running members without a connection to this one
   bool is_reachable = false;            // the responding node receives its heartbeats

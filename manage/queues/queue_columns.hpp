@@ -34,12 +34,12 @@ enum class PartitionMerge : std::uint8_t {
 // The metric that exports a column's cell, with a series for each queue or partition; null counts as 0. Requires: the
 // cell is a number, and needs neither QueueListing::queue nor the breakdown, which a scrape does not provide.
 struct ColumnMetric {
-  std::string_view family = {};  // as in Metric
+  std::string_view family = {};  // see Metric::family
   std::string_view name = {};    // empty if the column has no metric
   std::string_view help = {};
   MetricType type = MetricType::gauge;
   MetricLabels labels = MetricLabels::object;  // with any other value, a queue whose cell is null has no sample
-  MetricValue<NodeStats> total = nullptr;      // as in Metric; a counter needs it
+  MetricValue<NodeStats> total = nullptr;      // see Metric::total; required for a counter
   std::string_view second_family = {};         // empty if the metric belongs to one family only
   // A scrape orders metrics by ascending rank, and then by row order.
   int rank = std::numeric_limits<int>::max();

@@ -60,7 +60,7 @@ inline std::uint64_t evicted_keys_of(const broker::DeduplicationStats& stats) { 
 // The cell that describes an exclusive queue's connection, when the HTTP API shows a single queue.
 inline constexpr std::string_view kOwnerDetails = "owner_pid_details";
 
-// Whether only the queue's owner knows the column; the catalog has the values of other columns.
+// Whether only the queue's owner knows the column. The other columns come from the catalog.
 bool needs_stats(std::string_view name);
 
 // Whether one of the columns needs a visit of all unacked messages.

@@ -30,7 +30,7 @@ class AdminGateway {
   // Runs a request, forwarding it if it names another node. Calls `answer` once, on the NodeAdmin's thread. `author`:
   // for the audit log (change_log.hpp).
   void on_request(const manage::OperationRequest& request, std::string_view author, ResultHandler answer);
-  // For HttpSite::on_login and HttpSite::on_request. The handlers are callable from any thread.
+  // Return the handlers for HttpSite::on_login and HttpSite::on_request, which are callable from any thread.
   HttpRequestHandler http_login_handler() { return on_own_thread(&AdminGateway::log_in); }
   HttpRequestHandler http_request_handler() { return on_own_thread(&AdminGateway::run_http); }
   // Authenticates a registry client with the chain and throttle of the HTTP API. Calls `done` as HttpLogins does.

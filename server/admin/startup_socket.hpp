@@ -42,7 +42,7 @@ class StartupSocket {
   void on_request(const manage::OperationRequest& request, const ResultHandler& answer);
   // Whether the request's error will clear without further action by an operator.
   bool is_worth_retrying(const manage::OperationRequest& request);
-  // Only `doctor` has a result; other steps that need shards end with an error.
+  // Finishes a step that needs shards, which do not run yet. Only `doctor` gets a result; other requests fail.
   manage::AdminResult result_without_shards(const manage::RequestStep& step);
   manage::NodeReply reply_to(const manage::NodeCommand& request);
   void end_process();

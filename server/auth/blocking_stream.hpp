@@ -49,7 +49,7 @@ class BlockingStream {
 
   const int stop_;
   int socket_ = -1;
-  std::unique_ptr<TlsSession> tls_;  // null: plain text
+  std::unique_ptr<TlsSession> tls_;  // null for plain text
   Instant deadline_ = 0;
   std::size_t input_bytes_left_ = 0;
   std::string failure_;

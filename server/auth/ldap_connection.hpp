@@ -43,7 +43,7 @@ class LdapConnection final : public auth::Directory {
   const LdapSettings& settings_;
   BackendTls& tls_;
   BlockingStream stream_;
-  ::ldap* session_ = nullptr;  // null: not connected
+  ::ldap* session_ = nullptr;  // null while not connected
   auth::Trace* trace_ = nullptr;
   // The current bind's identity, if repeating that bind may be skipped.
   std::optional<std::pair<std::string, Secret>> kept_bind_;

@@ -35,7 +35,7 @@ class TokenDriver final : public BackendDriver {
 
  private:
   bool has_provider() const { return discovery_ || !settings_.provider.keys_url.empty(); }
-  // Null: the key is unknown.
+  // Returns null if the key is unknown.
   const auth::SigningKey* find_key(std::string_view id) const;
   access::BackendReply verify(const auth::SignedToken& token, const auth::SigningKey& key, bool is_explained) const;
   access::BackendReply refuse_unknown_key(const access::BackendRequest& request) const;

@@ -56,7 +56,7 @@ struct HttpSite {
   // Authenticates the client and checks the user's tags before the body is read. Sets ApiRequest::user and
   // ApiRequest::caller. Only HttpResult::login is used. If null, requests need no authentication.
   HttpRequestHandler on_login = nullptr;
-  std::function<void(SignOnRequest, SignOnHandler)> on_sign_on = nullptr;  // null: the site has no management UI
+  std::function<void(SignOnRequest, SignOnHandler)> on_sign_on = nullptr;  // null if the site has no management UI
   std::span<const manage::Route> routes = manage::routes();
   HttpListenerSettings settings = {};
   std::string node_host = {};  // the host part of this node's name

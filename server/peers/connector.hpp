@@ -19,7 +19,7 @@ namespace warren::server {
 struct ConnectTarget {
   std::string host;
   std::uint16_t port = 0;
-  std::string name = {};  // expected node name; empty: any
+  std::string name = {};  // the expected node name; empty for any
   std::chrono::milliseconds timeout{};
   ShardIndex lane = 0;  // used if the connection is for a lane
 };

@@ -53,7 +53,7 @@ class PeerDriver {
   const DiskMonitor& disk_;
   NodeAdmin* admin_ = nullptr;
   std::function<void(bool)> on_serving_changed_;
-  std::function<void(std::vector<registry::Output>)> deliver_to_registry_;  // null: the registry is off
+  std::function<void(std::vector<registry::Output>)> deliver_to_registry_;  // null if the registry is disabled
   std::function<bool()> catalog_watcher_;
   std::uint64_t watched_revision_ = 0;
   const std::chrono::milliseconds heartbeat_;

@@ -31,16 +31,16 @@ enum class DiscoveryBackend : std::uint8_t { classic_config, dns, k8s };
 struct DiscoverySettings {
   DiscoveryBackend backend = DiscoveryBackend::classic_config;
   std::string dns_hostname;         // the addresses of this name are the seeds
-  std::string seed_node;            // k8s: the first seed; empty: the pod with the first ordinal
+  std::string seed_node;            // k8s: the first seed; if empty, the pod with the first ordinal
   std::uint32_t ordinal_start = 0;  // k8s: the ordinal of the first pod
 };
 
 struct ClusterSettings {
   bool forces_boot = false;  // RABBITMQ_FORCE_BOOT: every start is treated as if it followed force_boot
-  std::uint16_t port = 0;    // 0: the AMQP port + 20000
+  std::uint16_t port = 0;    // 0 means the AMQP port + 20000
   bool port_given = false;
   std::string listen_address;         // the address of the cluster port
-  std::string secret_file;            // empty: .warren_secret in the home directory, or in the data directory
+  std::string secret_file;            // if empty, .warren_secret in the home directory or the data directory
   std::vector<Secret> given_secrets;  // secrets from an environment variable, which replace that file
   broker::NodeKind kind = broker::NodeKind::disc;
   // Nodes that a new node joins: "name", "name:port" or "host:port".

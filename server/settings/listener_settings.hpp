@@ -21,7 +21,7 @@ struct ListenerSettings {
 
 // The keys listeners.tcp.*, listeners.ssl.* and proxy_protocol of rabbitmq.conf.
 struct AmqpListenerSettings {
-  std::vector<ListenerSettings> listeners;  // empty: Settings::listen_address and amqp_port
+  std::vector<ListenerSettings> listeners;  // if empty, Settings::listen_address and amqp_port are used
   TlsSettings tls;
   bool has_keepalive = true;    // tcp_listen_options.keepalive
   bool proxy_protocol = false;  // clients send a PROXY header (v1 or v2) first
@@ -43,11 +43,11 @@ struct HttpListenerSettings {
   std::vector<ListenerSettings> listeners;
   bool has_address = false;  // the operator has chosen the address of a listener
   TlsSettings tls;
-  std::string path_prefix;                   // a prefix for all paths, such as "/rabbit"; may be empty
-  std::size_t body_bytes_max = 20'000'000;   // the maximum size of a request body
-  bool compress = true;                      // compress responses for clients that accept gzip
-  int idle_timeout_ms = 60'000;              // for the next request, its body, and the client's reading of the response
-  int requests_per_connection = 100;         // the connection closes after this many requests
+  std::string path_prefix;                  // a prefix for all paths, such as "/rabbit"; may be empty
+  std::size_t body_bytes_max = 20'000'000;  // the maximum size of a request body
+  bool compress = true;                     // compress responses for clients that accept gzip
+  int idle_timeout_ms = 60'000;       // the time limit for the next request, for its body, and for reading the response
+  int requests_per_connection = 100;  // the connection closes after this many requests
   std::vector<std::string> allowed_origins;  // cors.allow_origins: "https://example.com" or "*"
   std::vector<std::string> allowed_hosts;  // names accepted in the Host header besides the machine's own; empty for all
   int cors_max_age_s = 1800;
@@ -56,7 +56,7 @@ struct HttpListenerSettings {
   bool refuses_passwords = false;   // disable_basic_auth
   std::string content_security_policy =
       "default-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'self'";  // csp.policy
-  std::string transport_security;                                                         // hsts.policy; empty: none
+  std::string transport_security;              // hsts.policy; empty sends no such header
   std::map<std::string, std::string> headers;  // headers.*, by the name of the HTTP header
   std::string rabbitmqadmin_file;              // the file served as /cli/rabbitmqadmin, if any
 };

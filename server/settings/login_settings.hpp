@@ -32,7 +32,7 @@ struct BackendTlsSettings {
 // auth_oauth2.*
 struct OauthSettings {
   auth::TokenRules tokens = {};
-  std::map<std::string, Secret> signing_keys = {};  // by id: a file, or the key itself as PEM or JWK
+  std::map<std::string, Secret> signing_keys = {};  // keyed by key id: a file, or the key itself as PEM or JWK
   // A URL that is set here replaces the discovered one. With `keys_url`, tokens need no discovery.
   auth::ProviderMetadata provider = {};
   std::string discovery_path = ".well-known/openid-configuration";
@@ -49,7 +49,7 @@ struct SignOnSettings {
   bool is_enabled = false;
   bool hides_password_form = true;
   auth::SignOnClient client = {};
-  std::string provider_url = {};  // empty: auth_oauth2.issuer
+  std::string provider_url = {};  // if empty, auth_oauth2.issuer is used
   std::string metadata_url = {};  // if empty, derived from provider_url
 };
 
@@ -86,7 +86,8 @@ struct LoginSettings {
     std::vector<std::string> scopes = {};
   };
 
-  std::vector<std::pair<std::string, NamedEntry>> named_chain = {};  // with the number of each entry, in their order
+  // The chain's entries in order, each with its number.
+  std::vector<std::pair<std::string, NamedEntry>> named_chain = {};
   NamedEntry cached_entry = {};
   std::map<std::string, NumberedAlias> numbered_aliases = {};  // complete_logins() adds them to the rules for tokens
 

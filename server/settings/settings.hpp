@@ -50,7 +50,7 @@ struct Settings {
   std::uint64_t memory_watermark_bytes = 0;
   bool memory_watermark_absolute = false;  // use the bytes, not the relative value
   std::uint64_t disk_free_limit_bytes = 50'000'000;
-  double disk_free_limit_relative = 0;          // relative to the host's memory; zero: use the bytes
+  double disk_free_limit_relative = 0;          // relative to the host's memory; 0 uses the limit in bytes
   std::uint64_t hot_messages_bytes = 32 << 20;  // ready messages kept in memory
   std::uint64_t catch_up_max_bytes_per_s = 0;   // the rate limit for mirror catch-up; 0 for none
   // The time between passes over the stored messages; 0 disables scrubbing.

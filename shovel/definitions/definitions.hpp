@@ -66,7 +66,7 @@ struct Upstream : LinkSettings {
   amqp::Table queue_arguments;  // the arguments of the queue that buffers an exchange's messages
   bool keeps_queue = false;     // keep that queue when the link is removed
   std::string queue;            // if empty, the name of the federated queue
-  std::string consumer_tag;     // empty: the default
+  std::string consumer_tag;     // if empty, the default tag is used
 };
 
 struct MigrationDefinition : LinkSettings {

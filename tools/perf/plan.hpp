@@ -34,7 +34,7 @@ struct Plan {
   std::size_t queues = 1;
   std::string prefix = "warren-perf";
   std::string exchange;                // the exchange type; empty for the default exchange
-  std::size_t bindings = 0;            // 0: one per queue
+  std::size_t bindings = 0;            // 0 means one binding per queue
   std::vector<std::string> bind_keys;  // instead of generated bindings
   std::vector<std::string> keys;       // instead of generated routing keys
   amqp::Table queue_arguments;

@@ -46,7 +46,7 @@ class NameFilter {
   bool matches(std::string_view name) const;
 
  private:
-  std::string text_;  // in lower case
+  std::string text_;  // the substring to find, in lower case
   std::shared_ptr<const Regex> pattern_;
 };
 

@@ -18,7 +18,7 @@ struct Plan {
   const CommandRow* command = nullptr;
   std::string path;                  // starts with /api, and includes the query
   JsonMap fields;                    // the body's fields; `publish` may still lack its payload
-  std::vector<std::string> columns;  // empty: all
+  std::vector<std::string> columns;  // the columns to show; empty for all
   std::string file;                  // the file for definitions or for the payload of `get`, if any
 };
 

@@ -18,7 +18,7 @@ namespace warren::ctl {
 
 // The node to which a data directory or a node-only backup belongs.
 struct SavedIdentity {
-  std::string name = {};  // empty: the directory belongs to no node
+  std::string name = {};  // empty if the directory belongs to no node
   NodeId id = {};
   bool is_disc = true;  // otherwise the directory contains only a part of the definitions
 };
