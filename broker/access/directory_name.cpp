@@ -18,14 +18,14 @@ namespace {
 
 // Converts UTF-8 to ASCII where the C library knows an equivalent, and all other letters to lower case. The calling
 // thread uses the locale C.UTF-8 while the object exists.
-class UnicodeDirectory {
+class CaseFolding {
  public:
-  UnicodeDirectory() : former_locale_(uselocale(utf8_locale())), to_ascii_(iconv_open("ASCII//TRANSLIT", "WCHAR_T")) {
+  CaseFolding() : former_locale_(uselocale(utf8_locale())), to_ascii_(iconv_open("ASCII//TRANSLIT", "WCHAR_T")) {
     WARREN_CHECK(to_ascii_ != reinterpret_cast<iconv_t>(-1), "the C library converts wide characters to ASCII");
   }
-  UnicodeDirectory(const UnicodeDirectory&) = delete;
-  UnicodeDirectory& operator=(const UnicodeDirectory&) = delete;
-  ~UnicodeDirectory() {
+  CaseFolding(const CaseFolding&) = delete;
+  CaseFolding& operator=(const CaseFolding&) = delete;
+  ~CaseFolding() {
     iconv_close(to_ascii_);
     uselocale(former_locale_);
   }
@@ -108,7 +108,7 @@ bool is_insignificant(char character) {
 std::string directory_name_key(std::string_view name) {
   std::string text = name.find('=') == name.npos ? std::string(name) : first_value_in_dn(name);
   const bool is_ascii = std::ranges::all_of(text, [](unsigned char byte) { return byte < 0x80; });
-  if (!is_ascii) text = UnicodeDirectory().fold(text);
+  if (!is_ascii) text = CaseFolding().fold(text);
   std::string key = in_lower_case(without_domain(text));
   std::erase_if(key, is_insignificant);
   return key;

@@ -23,10 +23,10 @@ class RouteCache {
   using Queues = std::span<const QueueRef>;
 
   // Drops all routes unless they belong to this catalog version.
-  void set_version(const CatalogVersion& stamp) {
-    if (stamp != version_) {
+  void set_version(const CatalogVersion& current) {
+    if (current != version_) {
       drop_all();
-      version_ = stamp;
+      version_ = current;
     }
   }
 

@@ -36,7 +36,7 @@ bool BatchConfirms::admit(Enqueue& publish, SenderTable& senders, QueueRef queue
   using enum SenderTable::Verdict;
   switch (senders.admit(publish, queue.epoch)) {
     case is_new: return true;
-    case may_be_new: publish.redelivered = publish.may_be_copy = true; return true;
+    case may_be_new: publish.redelivered = publish.may_be_duplicate = true; return true;
     case is_accepted: accept_repeat(publish, queue.id, is_durable, effects); break;
     case is_doubtful: reject(publish); break;
     case is_early: effects.events.push_back({publish.publisher, ResendRequested{producer_of(publish.channel)}}); break;

@@ -69,12 +69,12 @@ struct Enqueue {
   bool needs_wal = false;
   RouteBasis route = {};
   // The remaining fields apply only to publishes that the resender has numbered (is_numbered()).
-  bool starts = false;       // all earlier publishes of this producer have been answered
-  bool is_awaited = false;   // a client waits for the confirm
-  bool is_refused = false;   // the owner's shard wants the queue to reject it; not sent between nodes
-  bool is_late = false;      // addressed to a former epoch; set by the owner's shard, not sent between nodes
-  bool may_be_copy = false;  // the queue may already hold it; set by the queue, not sent between nodes
-  Epoch repeats_from = {};   // for a resend, the epoch of the first attempt; otherwise none
+  bool starts = false;            // all earlier publishes of this producer have been answered
+  bool is_awaited = false;        // a client waits for the confirm
+  bool is_refused = false;        // the owner's shard wants the queue to reject it; not sent between nodes
+  bool is_late = false;           // addressed to a former epoch; set by the owner's shard, not sent between nodes
+  bool may_be_duplicate = false;  // the queue may already hold it; set by the queue, not sent between nodes
+  Epoch repeats_from = {};        // for a resend, the epoch of the first attempt; otherwise none
 
   bool is_numbered() const { return publisher.id == session_id(Service::resender); }
   // Whether the original publisher expects a confirm or nack for this message.

@@ -10,7 +10,7 @@ namespace warren::raft {
 
 std::uint64_t Outbox::end_step(bool persists, Index last) {
   if (persists) pending_writes_.push_back({++last_write_, last});
-  for (OutboundMessage& letter : step_messages_) held_messages_.push_back({last_write_, std::move(letter)});
+  for (OutboundMessage& message : step_messages_) held_messages_.push_back({last_write_, std::move(message)});
   step_messages_.clear();
   // Raft tolerates lost messages. If the disk is stuck for long, drop the oldest ones to bound the memory.
   while (held_messages_.size() > limits::kHeldResponsesMax) held_messages_.pop_front();
@@ -26,9 +26,9 @@ void Outbox::on_persisted(std::uint64_t sequence) {
   }
 }
 
-bool Outbox::take(OutboundMessage& letter) {
+bool Outbox::take(OutboundMessage& message) {
   if (held_messages_.empty() || held_messages_.front().sequence > last_durable_write_) return false;
-  letter = std::move(held_messages_.front().message);
+  message = std::move(held_messages_.front().message);
   held_messages_.pop_front();
   return true;
 }

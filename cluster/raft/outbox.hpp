@@ -16,7 +16,7 @@ class Outbox {
   explicit Outbox(Index durable) : durable_index_(durable) {}
 
   // Keeps the message until all writes up to the end of this step are durable.
-  void add(OutboundMessage letter) { step_messages_.push_back(std::move(letter)); }
+  void add(OutboundMessage message) { step_messages_.push_back(std::move(message)); }
 
   // Ends a Raft step and returns the sequence number of the latest write. `persists`: the step issues a new write,
   // which will make the log durable up to index `last`.
@@ -24,7 +24,7 @@ class Outbox {
   // All writes up to this number are durable.
   void on_persisted(std::uint64_t sequence);
   // Takes the next message whose writes are durable; false if there is none.
-  bool take(OutboundMessage& letter);
+  bool take(OutboundMessage& message);
 
   // Whether every write so far is confirmed.
   bool is_durable() const { return pending_writes_.empty(); }

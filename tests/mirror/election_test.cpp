@@ -185,7 +185,7 @@ TEST_CASE_FIXTURE(Candidate, "the most recent replica wins if a majority is dama
 }
 
 TEST_CASE_FIXTURE(ClassicCandidate,
-                  "the owner of a classic queue gives way only to an intact mirror with a higher stamp") {
+                  "the owner of a classic queue gives way only to an intact mirror with a higher version") {
   CHECK(answer(kSecond, copy_at(12, Trust::damaged)) == Outcome::open);
   SUBCASE("the same version") { CHECK(answer(kThird, copy_at(10)) == Outcome::won); }
   SUBCASE("a higher one") {

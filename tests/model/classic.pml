@@ -196,7 +196,7 @@ end:
        :: else
        fi;
 #endif
-#if !defined(FORGET_ABSENT_COPY) && !defined(FIRST_LEVEL)
+#if !defined(FORGET_ABSENT_REPLICA) && !defined(FIRST_LEVEL)
        unmerged = unmerged | (IN(owner, verified) -> 0 : WITHOUT(LISTED, running));
 #endif
        begin_serving();

@@ -61,18 +61,18 @@
 /* ---- state ---- */
 
 /* A version is one number, so that `<` compares the epochs first. Each batch of an epoch has another message. */
-#define stamp_of(epoch, batch) ((epoch) * (MESSAGES + 1) + (batch))
-#define epoch_of(stamp) ((stamp) / (MESSAGES + 1))
-#define batch_of(stamp) ((stamp) % (MESSAGES + 1))
+#define version_of(epoch, batch) ((epoch) * (MESSAGES + 1) + (batch))
+#define epoch_of(version) ((version) / (MESSAGES + 1))
+#define batch_of(version) ((version) % (MESSAGES + 1))
 
 mtype = { VERIFIED, UNVERIFIED, DAMAGED };
 mtype = { UNUSED, NAMED, CANDIDATE, OWNER };
 mtype = { NO_CHANGE, PREPARING, PROPOSED, COMMITTED };
 
 /* What a node has on disk, and whether it may rely on that. */
-typedef Copy {
+typedef Replica {
   byte messages;
-  byte stamp;
+  byte version;
   mtype trust = VERIFIED
 }
 
@@ -97,7 +97,7 @@ typedef Epoch {
   byte new_seats                /* equal to `seats` except during a change */
 }
 
-Copy copies[NODES];
+Replica replicas[NODES];
 byte known_epoch[NODES];
 Epoch epochs[EPOCHS + 1]; /* counted from 1 */
 
@@ -117,7 +117,7 @@ hidden byte i; /* for loops within one step */
 
 /* Short names for the node `self`. All its steps go through `current`, and that is the fence: once it has learnt of
  * an epoch, it takes nothing from an earlier owner. */
-#define own copies[self]
+#define own replicas[self]
 #define current epochs[known_epoch[self]]
 #define is_holder_as(wanted_role) (current.role == wanted_role && current.holder == self)
 
@@ -221,16 +221,16 @@ inline restart() {
 #define election current
 #endif
 
-#ifdef TRUST_UNVERIFIED_COPY
-#define is_trusted(copy) (copy.trust != DAMAGED)
+#ifdef TRUST_UNVERIFIED_REPLICA
+#define is_trusted(replica) (replica.trust != DAMAGED)
 #else
-#define is_trusted(copy) (copy.trust == VERIFIED)
+#define is_trusted(replica) (replica.trust == VERIFIED)
 #endif
 
 #ifdef SKIP_ELECTION
 #define is_ahead_of_candidate false
 #else
-#define is_ahead_of_candidate (own.stamp > copies[election.holder].stamp)
+#define is_ahead_of_candidate (own.version > replicas[election.holder].version)
 #endif
 
 /* The candidate's version is constant during its election, so the model compares at once and keeps only the result.
@@ -269,7 +269,7 @@ inline win() {
   current.damaged_supporters = 0;
   current.messages = own.messages;
   current.stored_by[0] = only(self);
-  own.stamp = stamp_of(known_epoch[self], 0);
+  own.version = version_of(known_epoch[self], 0);
   printf("node %d wins epoch %d with the set of messages %d\n", self, known_epoch[self], own.messages);
   record_owner();
   become_verified();
@@ -291,10 +291,10 @@ inline win() {
 
 inline win_after_timeout() {
   used_timeouts++;
-#ifndef FORGET_ABSENT_COPY
+#ifndef FORGET_ABSENT_REPLICA
   unmerged = unmerged | without(current.seats, current.supporters | only(self));
 #endif
-  printf("node %d stops waiting, and the set of unmerged copies is %d\n", self, unmerged);
+  printf("node %d stops waiting, and the set of unmerged replicas is %d\n", self, unmerged);
   win()
 }
 
@@ -324,16 +324,16 @@ inline publish(message) {
 }
 
 #define is_served (current.role == OWNER && has(current.seats | current.new_seats, self))
-#define is_caught_up (own.trust == VERIFIED && epoch_of(own.stamp) == known_epoch[self])
+#define is_caught_up (own.trust == VERIFIED && epoch_of(own.version) == known_epoch[self])
 
 /* The owner takes this step as well: it sends a batch before its own disk has it, and loses it if it restarts. */
-#define can_store_batch (is_served && is_caught_up && batch_of(own.stamp) < current.last_batch)
+#define can_store_batch (is_served && is_caught_up && batch_of(own.version) < current.last_batch)
 
 inline store_batch() {
-  own.stamp++;
-  own.messages = own.messages | only(current.message_in[batch_of(own.stamp)]);
-  current.stored_by[batch_of(own.stamp)] = current.stored_by[batch_of(own.stamp)] | only(self);
-  printf("node %d stores batch %d of epoch %d\n", self, batch_of(own.stamp), known_epoch[self])
+  own.version++;
+  own.messages = own.messages | only(current.message_in[batch_of(own.version)]);
+  current.stored_by[batch_of(own.version)] = current.stored_by[batch_of(own.version)] | only(self);
+  printf("node %d stores batch %d of epoch %d\n", self, batch_of(own.version), known_epoch[self])
 }
 
 /* During a change the owner cannot know which of the two sets will hold the next election. Their majorities overlap,
@@ -357,7 +357,7 @@ inline confirm() {
 
 /* Each part of a catch-up is a step of its own, so an election or a restart can come between any two. A replica that
  * was caught up may need one again, because it can lose its connection. */
-#define owners_stamp stamp_of(known_epoch[self], current.last_batch)
+#define owners_version version_of(known_epoch[self], current.last_batch)
 #define is_behind (own.trust != VERIFIED || !has(current.stored_by[current.last_batch], self))
 #define can_catch_up (is_served && current.holder != self && is_behind)
 #define surplus without(own.messages, current.messages)
@@ -375,7 +375,7 @@ inline copy_missing(message) {
 
 /* Until now the replica has kept its old version. With the new one it could win an election while it lacks messages. */
 inline complete_catch_up() {
-  own.stamp = owners_stamp;
+  own.version = owners_version;
   become_verified();
   for (i : 0 .. current.last_batch) {
     current.stored_by[i] = current.stored_by[i] | only(self)
@@ -450,14 +450,14 @@ inline learn_of_change() {
 }
 
 #define is_needed has(members | current.seats | current.new_seats | unmerged, self)
-#define can_delete_copy (known_epoch[self] == latest_epoch && !is_needed && own.stamp != 0)
+#define can_delete_replica (known_epoch[self] == latest_epoch && !is_needed && own.version != 0)
 
 /* An empty replica counts as verified. That is the worst case, because it then supports every candidate. */
-inline delete_copy() {
+inline delete_replica() {
   own.messages = 0;
-  own.stamp = 0;
+  own.version = 0;
   become_verified();
-  printf("node %d deletes its copy\n", self)
+  printf("node %d deletes its replica\n", self)
 }
 
 /* ---- processes ---- */
@@ -487,8 +487,8 @@ end:
   :: d_step { can_store_batch -> store_batch() }
   :: d_step { can_confirm -> confirm() }
 
-#ifdef STAMP_BEFORE_CATCH_UP
-  :: d_step { can_catch_up && own.stamp != owners_stamp -> own.stamp = owners_stamp }
+#ifdef VERSION_BEFORE_CATCH_UP
+  :: d_step { can_catch_up && own.version != owners_version -> own.version = owners_version }
 #endif
   :: atomic { can_catch_up && surplus && !has(unmerged, self) -> choose(choice, surplus); remove_surplus(choice); choice = 0 }
   :: atomic { can_catch_up && !surplus && missing -> choose(choice, missing); copy_missing(choice); choice = 0 }
@@ -501,7 +501,7 @@ end:
   :: atomic { can_begin_change && removable -> choose(choice, removable); begin_change(choice); choice = 0 }
   :: d_step { can_propose_change -> propose_change() }
   :: d_step { is_holder_as(OWNER) && current.change == COMMITTED -> learn_of_change() }
-  :: d_step { can_delete_copy -> delete_copy() }
+  :: d_step { can_delete_replica -> delete_replica() }
   od
 }
 
@@ -511,12 +511,12 @@ end:
 /* One fault of one node. A backup from any moment also covers the loss of the last writes. */
 proctype Fault() {
   byte self;
-  Copy backup;
+  Replica backup;
   if
   :: atomic {
        choose(self, first(NODES));
        backup.messages = own.messages;
-       backup.stamp = own.stamp;
+       backup.version = own.version;
        backup.trust = (own.trust == DAMAGED -> DAMAGED : UNVERIFIED)
      }
 end:
@@ -524,13 +524,13 @@ end:
        is_no_other_faulty;
        restart();
        own.messages = backup.messages;
-       own.stamp = backup.stamp;
+       own.version = backup.version;
        own.trust = backup.trust;
        faulty = only(self);
-       printf("node %d is put back to stamp (%d, %d)\n", self, epoch_of(own.stamp), batch_of(own.stamp));
+       printf("node %d is put back to version (%d, %d)\n", self, epoch_of(own.version), batch_of(own.version));
        /* Equal states must not differ by a backup that is used up. */
        backup.messages = 0;
-       backup.stamp = 0;
+       backup.version = 0;
        backup.trust = VERIFIED;
        self = 0
      }
@@ -558,7 +558,7 @@ init {
     epochs[1].stored_by[0] = members;
     for (n : 0 .. NODES - 1) {
       known_epoch[n] = 1;
-      copies[n].stamp = (has(members, n) -> stamp_of(1, 0) : 0);
+      replicas[n].version = (has(members, n) -> version_of(1, 0) : 0);
       run Node(n)
     }
     run Controller();

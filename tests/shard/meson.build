@@ -42,7 +42,7 @@ shard_tests = files(
   'routing/shard_sender_test.cpp',
   'sessions/connection_totals_test.cpp',
   'sessions/external_users_test.cpp',
-  'sessions/logins_test.cpp',
+  'sessions/authentication_test.cpp',
   'sessions/session_host_test.cpp',
   'sessions/session_moves_test.cpp',
   'sessions/turns_test.cpp',

@@ -93,7 +93,7 @@ def await_members(node, members, queue="m"):
     )
 
 
-def await_equal_copies(node, replicas, queue="m"):
+def await_equal_replicas(node, replicas, queue="m"):
     """Waits until this many replicas of an idle queue are in sync, and can read the same messages."""
 
     def are_equal():

@@ -52,7 +52,7 @@ class MixedLoad(threading.Thread):
         super().__init__(daemon=True)
         self.client = Client(node)
         self.queues = list(queues)
-        self.given_up = set()  # queues that were lost with their only node
+        self.lost_queues = set()  # queues that were lost with their only node
         self.waiting = {}  # bodies by publish tag
         self.confirmed, self.nacked = set(), set()
         self.delivered = {}  # bodies as keys, in the order of their first delivery
@@ -72,7 +72,7 @@ class MixedLoad(threading.Thread):
         self.client.channel(2).call("basic.qos", prefetch_count=100)
         tag, began = 0, time.monotonic()
         while not self.is_ending:
-            for queue in self.wanted - self.consumed - self.given_up:
+            for queue in self.wanted - self.consumed - self.lost_queues:
                 self.consume(queue)
             while self.publishes and len(self.waiting) < WINDOW and tag < (time.monotonic() - began) * RATE:
                 tag += 1
@@ -117,7 +117,7 @@ class MixedLoad(threading.Thread):
 
     def lost(self):
         missing = self.confirmed.copy() - self.delivered.copy().keys()
-        return sorted(body for body in missing if body.split()[0].decode() not in self.given_up)
+        return sorted(body for body in missing if body.split()[0].decode() not in self.lost_queues)
 
     def check(self):
         """Consumes everything. Checks that each confirmed message arrives, and those of one key in their order."""

@@ -52,7 +52,7 @@ std::string message_text(const broker::MessageParts& message, std::size_t quote_
 }
 
 std::string replica_state_text(const broker::ReplicaState& state) {
-  return fmt::format("has the stamp of epoch {}, batch {}{}", state.version.epoch.value, state.version.batch,
+  return fmt::format("has the version of epoch {}, batch {}{}", state.version.epoch.value, state.version.batch,
                      state.trust == broker::Trust::damaged ? ", and is damaged" : "");
 }
 

@@ -11,17 +11,17 @@ constexpr int kSequenceBits = 64 - kStreamBits;
 constexpr std::uint64_t kSequenceMask = (std::uint64_t{1} << kSequenceBits) - 1;
 constexpr std::size_t kSequenceAt = 8;
 constexpr std::size_t kWordBits = 64;
-// No run reaches this sequence number, so a stamp with a higher one is corrupt.
+// No run reaches this sequence number, so a marker with a higher one is corrupt.
 constexpr std::uint64_t kSequenceMax = std::uint64_t{1} << 36;
 
 }  // namespace
 
-void write_stamp(char* to, const Stamp& stamp) {
-  store_big<std::uint64_t>(to, stamp.intended_ns);
-  store_big<std::uint64_t>(to + kSequenceAt, std::uint64_t{stamp.stream} << kSequenceBits | stamp.sequence);
+void write_marker(char* to, const Marker& marker) {
+  store_big<std::uint64_t>(to, marker.intended_ns);
+  store_big<std::uint64_t>(to + kSequenceAt, std::uint64_t{marker.stream} << kSequenceBits | marker.sequence);
 }
 
-Stamp read_stamp(const char* from) {
+Marker read_marker(const char* from) {
   const std::uint64_t packed = load_big<std::uint64_t>(from + kSequenceAt);
   return {load_big<std::uint64_t>(from), static_cast<std::uint32_t>(packed >> kSequenceBits), packed & kSequenceMask};
 }
@@ -37,17 +37,17 @@ std::string body_pattern(std::size_t bytes) {
   return pattern;
 }
 
-void IntegrityChecker::delivered(std::size_t consumer, std::size_t queue, const Stamp& stamp, bool redelivered) {
-  if (stamp.sequence >= kSequenceMax) return corrupted();
+void IntegrityChecker::delivered(std::size_t consumer, std::size_t queue, const Marker& marker, bool redelivered) {
+  if (marker.sequence >= kSequenceMax) return corrupted();
   auto& streams = seen_[queue];
-  if (stamp.stream >= streams.size()) streams.resize(stamp.stream + 1);
+  if (marker.stream >= streams.size()) streams.resize(marker.stream + 1);
   auto& highest = highest_[consumer];
-  if (stamp.stream >= highest.size()) highest.resize(stamp.stream + 1);
+  if (marker.stream >= highest.size()) highest.resize(marker.stream + 1);
 
-  Seen& seen = streams[stamp.stream];
-  const std::size_t word = stamp.sequence / kWordBits;
+  Seen& seen = streams[marker.stream];
+  const std::size_t word = marker.sequence / kWordBits;
   if (word >= seen.bits.size()) seen.bits.resize(std::max<std::size_t>(word + 1, seen.bits.size() * 2));
-  const std::uint64_t bit = std::uint64_t{1} << (stamp.sequence % kWordBits);
+  const std::uint64_t bit = std::uint64_t{1} << (marker.sequence % kWordBits);
   if ((seen.bits[word] & bit) == 0) {
     seen.bits[word] |= bit;
     ++seen.distinct;
@@ -55,9 +55,9 @@ void IntegrityChecker::delivered(std::size_t consumer, std::size_t queue, const 
   } else {
     ++(redelivered ? counts_.repeated_flagged : counts_.repeated);
   }
-  std::uint64_t& next = highest[stamp.stream];
-  if (stamp.sequence >= next)
-    next = stamp.sequence + 1;
+  std::uint64_t& next = highest[marker.stream];
+  if (marker.sequence >= next)
+    next = marker.sequence + 1;
   else if (!redelivered)
     ++counts_.reordered;
 }

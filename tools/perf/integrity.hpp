@@ -1,4 +1,4 @@
-// Stamps in message bodies, and the check that every published message arrives once, intact and in order.
+// Markers in message bodies, and the check that every published message arrives once, intact and in order.
 #pragma once
 
 #include <cstddef>
@@ -12,22 +12,22 @@
 namespace warren::perf {
 
 // The messages of one publisher with one routing key form a stream and are numbered from 0.
-struct Stamp {
+struct Marker {
   std::uint64_t intended_ns = 0;  // when it should have been sent, on the monotonic clock
   std::uint32_t stream = 0;
   std::uint64_t sequence = 0;
 };
 
-// Shorter bodies have no stamp and are not checked.
-inline constexpr std::size_t kStampBytes = 16;
+// Shorter bodies have no marker and are not checked.
+inline constexpr std::size_t kMarkerBytes = 16;
 inline constexpr int kStreamBits = 20;
 inline constexpr std::size_t kStreamsMax = std::size_t{1} << kStreamBits;
 
-// Requires: `to` has room for kStampBytes, and the stream number is below kStreamsMax.
-void write_stamp(char* to, const Stamp& stamp);
-Stamp read_stamp(const char* from);
+// Requires: `to` has room for kMarkerBytes, and the stream number is below kStreamsMax.
+void write_marker(char* to, const Marker& marker);
+Marker read_marker(const char* from);
 
-// Returns the body of this size. In a message, the stamp replaces its first bytes.
+// Returns the body of this size. In a message, the marker replaces its first bytes.
 std::string body_pattern(std::size_t bytes);
 
 struct IntegrityCounts {
@@ -44,7 +44,7 @@ class IntegrityChecker {
  public:
   IntegrityChecker(std::size_t queues, std::size_t consumers) : seen_(queues), highest_(consumers) {}
 
-  void delivered(std::size_t consumer, std::size_t queue, const Stamp& stamp, bool redelivered);
+  void delivered(std::size_t consumer, std::size_t queue, const Marker& marker, bool redelivered);
   void corrupted() { ++counts_.corrupted; }
 
   const IntegrityCounts& counts() const { return counts_; }

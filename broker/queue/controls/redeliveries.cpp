@@ -25,7 +25,7 @@ bool Redeliveries::apply_settings(const QueueSettings& settings, const Now&) {
   retry_ = settings.retry;
   keeps_order_ = settings.partition != nullptr;
   has_tail_ = settings.is_quorum && !keeps_order_ && messages_.levels() == 1 && delivery_limit_ < 0;
-  keeps_letters_ = settings.is_quorum && settings.dead_letter && settings.dead_letter->is_mandatory;
+  keeps_dead_letters_ = settings.is_quorum && settings.dead_letter && settings.dead_letter->is_mandatory;
   if (ends_delay)
     release_all();
   else if (keeps_order_)
@@ -87,7 +87,7 @@ void Redeliveries::end_requeue(RequeueCause cause, bool, const Now& now) {
 }
 
 void Redeliveries::on_rejected(Position position) {
-  if (keeps_letters_) messages_.record_count(position, kRejectedCount, nullptr);
+  if (keeps_dead_letters_) messages_.record_count(position, kRejectedCount, nullptr);
 }
 
 void Redeliveries::on_head_changed(const DeadLettering& dead_lettering, QueueEffects& effects) {
@@ -172,7 +172,7 @@ class Redeliveries::MergingVisitor final : public ReadyVisitor {
   }
 
   bool visit_below(Position end) {
-    const LevelChunks chunks{redeliveries_.messages_.chunks(), priority_};
+    const PriorityChunks chunks{redeliveries_.messages_.chunks(), priority_};
     for (; next_ != 0 && next_ < end; next_ = redeliveries_.next_counted(next_)) {
       const UnackedMessage* held = redeliveries_.messages_.unacked().find(next_);
       if (held == nullptr || !(redeliveries_.tail_.has(*held) || redeliveries_.delayed_.has(*held))) continue;

@@ -62,7 +62,7 @@ class Redeliveries final : public DeliveryRule {
   Instant deadline() const override { return due_.empty() ? blocked_until_ : due_.top().first; }
 
   // The first message may have exceeded the delivery limit, or have been rejected.
-  bool needs_head() const override { return (delivery_limit_ >= 0 || keeps_letters_) && next_counted(0) != 0; }
+  bool needs_head() const override { return (delivery_limit_ >= 0 || keeps_dead_letters_) && next_counted(0) != 0; }
 
   std::optional<bool> visit_ready(Priority priority, Position after, ReadyVisitor& visitor) const override;
   void release(std::span<const Removal> removals) override;
@@ -104,12 +104,12 @@ class Redeliveries final : public DeliveryRule {
   // may also contain entries for messages that an operator has removed.
   Ring<TailEntry> tail_order_;
   std::priority_queue<Due, std::vector<Due>, std::greater<>> due_;
-  Ring<UnackedMessage> added_;      // the messages from take_requeued(); empty after end_requeue()
-  Ring<QueuedMessage> spent_;       // over the delivery limit; empty after on_head_changed()
-  Instant blocked_until_ = kNever;  // the end of a retry delay for which a partition waits; kNever: there is none
-  bool has_tail_ = false;           // without a delay, a message that a client requeues goes to the tail
-  bool keeps_order_ = false;        // a partition: every message returns to the head
-  bool keeps_letters_ = false;      // dead messages stay until a queue takes them (DeadLetterTarget::is_mandatory)
+  Ring<UnackedMessage> added_;       // the messages from take_requeued(); empty after end_requeue()
+  Ring<QueuedMessage> spent_;        // over the delivery limit; empty after on_head_changed()
+  Instant blocked_until_ = kNever;   // the end of a retry delay for which a partition waits; kNever: there is none
+  bool has_tail_ = false;            // without a delay, a message that a client requeues goes to the tail
+  bool keeps_order_ = false;         // a partition: every message returns to the head
+  bool keeps_dead_letters_ = false;  // dead messages stay until a queue takes them (DeadLetterTarget::is_mandatory)
 };
 
 }  // namespace warren::broker

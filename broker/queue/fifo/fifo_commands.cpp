@@ -68,7 +68,7 @@ FifoQueue::Admission FifoQueue::check_limits(Enqueue& enqueue, const Now& now, Q
   discard_expired_if_room(now.instant_ms, effects);
   const bool is_migrated = enqueue.origin == PublishOrigin::migration;
   // A resent publish must not push out a confirmed message, because it may only be a duplicate.
-  const bool may_displace = enqueue.may_be_copy && limits_->drops_head() && ready_count() != 0;
+  const bool may_displace = enqueue.may_be_duplicate && limits_->drops_head() && ready_count() != 0;
   // Nor must any publish add to dead messages whose records are at their limit.
   const bool needs_room = may_displace || enqueue.origin == PublishOrigin::moved ||
                           (messages_.has_too_many_dead() && limits_->drops_head());

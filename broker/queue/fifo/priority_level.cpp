@@ -220,7 +220,7 @@ PriorityLevel::MissingMessages PriorityLevel::on_chunk_loaded(Position chunk, Po
 
 // ---- access out of order ----
 
-bool PriorityLevel::visit_behind(Position after, LevelChunks chunks, ReadyVisitor& visitor) const {
+bool PriorityLevel::visit_behind(Position after, PriorityChunks chunks, ReadyVisitor& visitor) const {
   const auto is_visited = [after](const QueuedMessage& queued) { return queued.position <= after; };
   const auto visit_ring = [&](const Ring<QueuedMessage>& ring) {
     for (std::size_t i = ring.partition_point(is_visited); i < ring.size(); ++i)
@@ -244,7 +244,7 @@ bool PriorityLevel::visit_behind(Position after, LevelChunks chunks, ReadyVisito
   return visit_ring(tail_);
 }
 
-PriorityLevel::TakenMessages PriorityLevel::take(std::span<const Removal> removals, LevelChunks chunks) {
+PriorityLevel::TakenMessages PriorityLevel::take(std::span<const Removal> removals, PriorityChunks chunks) {
   TakenMessages taken;
   if (removals.empty()) return taken;
   end_eviction();
@@ -293,7 +293,7 @@ std::size_t PriorityLevel::take_from(Ring<QueuedMessage>& ring, std::span<const 
   return bytes;
 }
 
-void PriorityLevel::take_from(ColdRange& run, std::span<const Removal> removals, LevelChunks chunks,
+void PriorityLevel::take_from(ColdRange& run, std::span<const Removal> removals, PriorityChunks chunks,
                               TakenMessages& taken) {
   if (run.state == ColdRange::State::in_memory) {
     const std::uint64_t before = taken.body_bytes;

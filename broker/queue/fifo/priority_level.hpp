@@ -38,7 +38,7 @@ struct ColdRange {
 };
 
 // A view of the chunk index that is restricted to one priority.
-struct LevelChunks {
+struct PriorityChunks {
   const ChunkIndex* index = nullptr;  // null: no message is paged out
   Priority priority = 0;
 
@@ -85,7 +85,7 @@ class PriorityLevel {
   // ---- access out of order ----
 
   // Visits the messages after position `after`. Returns false if the visitor stopped early. See Queue::visit_ready().
-  bool visit_behind(Position after, LevelChunks chunks, ReadyVisitor& visitor) const;
+  bool visit_behind(Position after, PriorityChunks chunks, ReadyVisitor& visitor) const;
 
   struct TakenMessages {
     std::vector<QueuedMessage> messages;  // sorted by position; paged-out messages have no content
@@ -93,7 +93,7 @@ class PriorityLevel {
   };
   // Removes and returns the messages listed in `removals` that are in this level. Requires: `removals` is sorted by
   // position, and the caller removes the returned messages from their chunks.
-  TakenMessages take(std::span<const Removal> removals, LevelChunks chunks);
+  TakenMessages take(std::span<const Removal> removals, PriorityChunks chunks);
 
   // ---- paging ----
 
@@ -158,7 +158,7 @@ class PriorityLevel {
   // Moves the message to `taken` if `removals` lists it. Returns its memory footprint, or 0 if it is not listed.
   std::size_t take_if_listed(QueuedMessage& queued, std::span<const Removal> removals, TakenMessages& taken);
   std::size_t take_from(Ring<QueuedMessage>& ring, std::span<const Removal> removals, TakenMessages& taken);
-  void take_from(ColdRange& run, std::span<const Removal> removals, LevelChunks chunks, TakenMessages& taken);
+  void take_from(ColdRange& run, std::span<const Removal> removals, PriorityChunks chunks, TakenMessages& taken);
   // Restores the content of paged-out requeued messages from a loaded chunk, and adds missing ones to `lost`.
   void on_requeued_loaded(Position chunk, Position chunk_last, std::vector<QueuedMessage>& messages,
                           MissingMessages& lost);

@@ -33,7 +33,7 @@ std::optional<QueuedMessage> ReadyMessages::pop_expired(Instant now) {
   return count_out(levels_->pop_from(*priority));
 }
 
-std::vector<QueuedMessage> ReadyMessages::take(std::span<const Removal> removals, LevelChunks chunks) {
+std::vector<QueuedMessage> ReadyMessages::take(std::span<const Removal> removals, PriorityChunks chunks) {
   PriorityLevel::TakenMessages taken = priority(chunks.priority).take(removals, chunks);
   size_ -= taken.messages.size();
   body_bytes_ -= taken.body_bytes;

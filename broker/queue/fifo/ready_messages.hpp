@@ -64,7 +64,7 @@ class ReadyMessages {
     return levels_ == nullptr ? single_level_.next_deadline() : levels_->next_deadline();
   }
   // Removes and returns the listed messages of the priority that `chunks` selects. See PriorityLevel::take().
-  std::vector<QueuedMessage> take(std::span<const Removal> removals, LevelChunks chunks);
+  std::vector<QueuedMessage> take(std::span<const Removal> removals, PriorityChunks chunks);
   // Removes all messages. If `dropped` is not null, they are moved there to be freed later; otherwise they are freed
   // now.
   void clear(DroppedMessages* dropped = nullptr);

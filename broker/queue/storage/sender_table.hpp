@@ -21,7 +21,7 @@ namespace warren::broker {
 // The table is replicated in the same batches as the messages, so a promoted mirror has a table that matches its
 // messages. It is never persisted, so a restarted process has none. When the table cannot tell whether a publish was
 // accepted, the queue takes it again and flags it as redelivered. A nack would lose the messages of a client without
-// confirms, so only a queue to which a duplicate would do harm sends one (Enqueue::may_be_copy).
+// confirms, so only a queue to which a duplicate would do harm sends one (Enqueue::may_be_duplicate).
 class SenderTable {
  public:
   enum class Verdict : std::uint8_t {

@@ -18,8 +18,8 @@ constexpr std::uint64_t kStreamSecondsMax = std::uint64_t{1} << 40;
 
 std::optional<ReaderStart> parse_reader_start(const amqp::Value& value, WallSeconds now_s) {
   using enum ReaderStart::Kind;
-  if (const auto* stamp = value.get<amqp::Timestamp>())
-    return ReaderStart{time, 0, static_cast<WallSeconds>(std::min(stamp->seconds, kStreamSecondsMax))};
+  if (const auto* timestamp = value.get<amqp::Timestamp>())
+    return ReaderStart{time, 0, static_cast<WallSeconds>(std::min(timestamp->seconds, kStreamSecondsMax))};
   if (const std::optional<std::int64_t> number = amqp::as_integer(value))
     return ReaderStart{offset, static_cast<Offset>(std::max<std::int64_t>(*number, 0))};
   if (value.text() == nullptr) return std::nullopt;

@@ -33,7 +33,7 @@ void StreamQueue::append(Enqueue& enqueue, const Now& now, QueueEffects& effects
   if (enqueue.is_numbered() && !confirms_.admit(enqueue, log_.track_senders(), log_.ref(), log_.is_durable(), effects))
     return;
   // A stream cannot flag a duplicate. A publisher without confirms would not learn of a nack, and lose its message.
-  if (enqueue.may_be_copy && enqueue.wants_confirm()) {
+  if (enqueue.may_be_duplicate && enqueue.wants_confirm()) {
     log_.track_senders().on_rejected(enqueue);
     return confirms_.reject(enqueue);
   }

@@ -15,7 +15,7 @@ using amqp::ReplyCode;
 constexpr std::size_t kDiscardedAtOnceMax = 1000;
 
 // Whether the queue may nack a publish that is resent after a failover (decision 58).
-bool may_nack_copy(const Catalog& catalog, const QueueRef& ref) {
+bool may_nack_duplicate(const Catalog& catalog, const QueueRef& ref) {
   const QueueDefinition* queue = catalog.queue(ref.id);
   if (queue == nullptr || !catalog.has_numbered_publishes(*queue)) return false;
   const auto policy = catalog.policy_of(ref.id);
@@ -44,8 +44,8 @@ void publish_buffered(MethodContext& ctx, BufferedPublish publish) {
   reject_missing_queues(ctx.step.catalog, publish, targets);
   ChannelTransaction& transaction = *ctx.channel.transaction;
   if (targets.has_numbered && !transaction.defers_acks && !transaction.acks.empty())
-    transaction.defers_acks =
-        std::ranges::any_of(targets.queues, [&](const QueueRef& ref) { return may_nack_copy(ctx.step.catalog, ref); });
+    transaction.defers_acks = std::ranges::any_of(
+        targets.queues, [&](const QueueRef& ref) { return may_nack_duplicate(ctx.step.catalog, ref); });
   if (publish.is_returnable && targets.is_unroutable()) {
     return_unroutable(ctx, publish.message);
     targets.queues.clear();

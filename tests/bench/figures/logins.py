@@ -77,7 +77,7 @@ def print_login_rates(backends, options):
         print(f"| {backend} |", *(f"{rate:,.0f} |" for rate in rates), flush=True)
 
 
-def print_wait_beside_silent_backend(backends):
+def print_wait_beside_unresponsive_backend(backends):
     backends.service.is_awake.clear()
     with backends.start(Warren, "http") as node, concurrent.futures.ThreadPoolExecutor() as pool:
         load = pool.submit(node.load, "--rate 1000 --warmup 0 --duration 20")
@@ -104,7 +104,7 @@ def main():
         backends = Backends(cluster)
         print_publish_ratios(backends, options)
         print_login_rates(backends, options)
-        print_wait_beside_silent_backend(backends)
+        print_wait_beside_unresponsive_backend(backends)
 
 
 if __name__ == "__main__":

@@ -227,9 +227,9 @@ void Transcript::delete_queue(std::string_view rest) {
 }
 
 // "NODE" adds a running node. "NODE down": the controller has committed that it is down. "NODE lost": its process and
-// all messages in transit are lost. "NODE silent": it is unresponsive and may return. "NODE given up": it is considered
-// failed, having been unresponsive for the wait limit. "NODE returns": the same process runs again. "NODE again": a new
-// process runs.
+// all messages in transit are lost. "NODE unresponsive": it is unresponsive and may return. "NODE failed": it is
+// considered failed, having been unresponsive for the wait limit. "NODE returns": the same process runs again. "NODE
+// again": a new process runs.
 bool Transcript::on_node(std::string_view rest) {
   const std::string name(take_word(rest));
   if (rest.empty()) return fixture_.add_node(name), true;
@@ -244,8 +244,8 @@ bool Transcript::on_node(std::string_view rest) {
   if (rest == "down") return apply(NodeDown{node, 1}), true;
   if (rest == "again") return apply(NodeUp{node, 2, "", 0}), true;
   if (rest == "lost") return session_.on_peer_change(NodeLoss{node}, fixture_.context), true;
-  if (rest == "silent") return apply(NodeDown{node, 1, false, true}), true;
-  if (rest == "given up") {
+  if (rest == "unresponsive") return apply(NodeDown{node, 1, false, true}), true;
+  if (rest == "failed") {
     fixture_.catalog.set_peers(broker::testing::failed({node}));
     return session_.on_peer_change(NodeLoss{node, false}, fixture_.context), true;
   }

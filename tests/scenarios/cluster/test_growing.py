@@ -94,7 +94,7 @@ def test_a_cluster_grows_loses_a_node_and_shrinks(cluster, kills):
     load.await_progress()
     assert kills or not load.nacked, "the nacks while the cluster grew"
 
-    load.given_up = unreplicated_queues_of(b, c)
+    load.lost_queues = unreplicated_queues_of(b, c)
     c.kill()
     cluster.await_running(a, b, d, e, f)
     b.ctl("forget_cluster_node", c.name, "--accept-loss")

@@ -13,7 +13,7 @@ from tests.support.clients import PERSISTENT
 from tests.support.cluster import SHORT_TICK, return_to_snapshot, take_snapshot
 from tests.support.doctor import find
 from tests.support.mirrored import (
-    await_equal_copies,
+    await_equal_replicas,
     declared,
     declared_quorum,
     drained,
@@ -58,7 +58,7 @@ def fill_all(node, bodies):
 def await_repair(cluster, nodes):
     cluster.await_running(*nodes)
     for queue in QUEUES:
-        await_equal_copies(nodes[0], len(nodes), queue)
+        await_equal_replicas(nodes[0], len(nodes), queue)
 
 
 def check_contents(node, bodies):
@@ -229,7 +229,7 @@ def test_a_damaged_owner_with_an_unconfirmed_message_gives_way_to_its_mirrors(cl
     crash_all(nodes)
     corrupt_wal(a)
     start_owner_last(nodes)
-    await_equal_copies(a, 3)
+    await_equal_replicas(a, 3)
     assert drained(b) in (OLD + NEW, [*OLD, *NEW, b"unconfirmed"]), "the messages"
 
 
@@ -244,7 +244,7 @@ def test_a_mirror_that_is_replaced_while_it_restarts_still_repairs_the_owner(clu
     crash_all(nodes)
     corrupt_wal(a)
     start_owner_last(nodes)
-    await_equal_copies(a, 2)
+    await_equal_replicas(a, 2)
     assert drained(b) == OLD + NEW, "the messages"
 
 
@@ -276,7 +276,7 @@ def test_a_damaged_owner_without_a_mirror_in_sync_merges_the_replicas(cluster):
     corrupt_wal(a)
     for node in [node.launch() for node in nodes]:
         node.await_serving()
-    await_equal_copies(a, 3)
+    await_equal_replicas(a, 3)
     assert drained(b) == OLD + NEW, "the messages"
 
 
@@ -310,7 +310,7 @@ def test_a_node_that_has_missed_an_election_brings_its_messages_back(cluster):
     check_stream(b, OLD + NEW)
 
 
-def check_not_given_up(asked, absent):
+def check_not_failed(asked, absent):
     """Doctor names the absent node, and its removal needs consent."""
     wait_for(lambda: "waiting for node" in str(find(asked, "copy_not_merged")), what="doctor reports the wait")
     asked.ctl("forget_cluster_node", absent.name, exit_code=69, output="may hold the last copies")
@@ -320,18 +320,18 @@ def test_a_node_for_which_an_election_waits_is_not_forgotten(cluster):
     """Two members have lost the same message. The third one cannot be removed by mistake, and brings it back."""
     a, b, c = declared_quorum(cluster.form("disc", "disc", "disc"))
     fill(a, OLD)
-    await_equal_copies(a, 3)
+    await_equal_replicas(a, 3)
     fill(a, NEW)
-    await_equal_copies(a, 3)
+    await_equal_replicas(a, 3)
     for node in (c, b, a):
         node.stop()
     for node in (a, b):
         corrupt_wal(node)
         node.launch()
     cluster.await_running(a.await_serving(), b.await_serving())
-    check_not_given_up(a, c)
+    check_not_failed(a, c)
     c.start()
-    await_equal_copies(a, 3)
+    await_equal_replicas(a, 3)
     assert drained(a) == OLD + NEW, "the messages"
 
 
@@ -343,10 +343,10 @@ def test_a_node_for_which_a_repair_waits_is_not_forgotten(cluster):
     a.declare(queue=MIRRORED, durable=True)
     bodies = padded(1000, "stored ")
     fill(a, bodies)
-    await_equal_copies(a, 2)
+    await_equal_replicas(a, 2)
     b.stop()
     corrupt_stored_message(a, bodies[500])
-    check_not_given_up(a, b)
+    check_not_failed(a, b)
     a.ctl("backup", cluster.directory / "backup", exit_code=69, output=f"node {b.name} may still hold")
     a.ctl("clear_policy", "ha")
     b.start()
@@ -361,13 +361,13 @@ def test_an_awaited_replica_outlasts_a_restart_of_the_owner(cluster):
     a.declare(queue=MIRRORED, durable=True)
     bodies = padded(1000, "stored ")
     body = fill_and_page_out(a, bodies)
-    await_equal_copies(a, 2)
+    await_equal_replicas(a, 2)
     b.stop()
     corrupt_stored_message(a, body)
     channel = a.channel()
     channel.consume(MIRRORED)
     channel.send("basic.ack", delivery_tag=channel.expect("basic.deliver").delivery_tag)
-    check_not_given_up(a, b)
+    check_not_failed(a, b)
     a.ctl("clear_policy", "ha")
     a.stop()
     a.start()

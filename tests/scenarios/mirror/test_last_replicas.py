@@ -8,7 +8,7 @@ import pytest
 
 from tests.support.backlogs import PAGED
 from tests.support.mirrored import (
-    await_equal_copies,
+    await_equal_replicas,
     await_mirrors,
     declared_quorum,
     drained,
@@ -111,7 +111,7 @@ def with_bad_sector(cluster, *kinds):
 def test_an_unreadable_chunk_is_fetched_from_another_replica(cluster):
     """A sector that answers with an I/O error is repaired like one with wrong bytes."""
     _, a, bodies = with_bad_sector(cluster, "disc", "disc", "disc")
-    await_equal_copies(a, 3)
+    await_equal_replicas(a, 3)
     wait_for(lambda: "Input/output error; repaired from another replica" in a.log(), what="the repair is logged")
     assert drained(a) == bodies, "the messages"
 

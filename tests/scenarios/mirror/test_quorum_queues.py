@@ -5,7 +5,7 @@ import contextlib
 from tests.support.clients import confirming
 from tests.support.load import Consumer, History, Publisher
 from tests.support.mirrored import (
-    await_equal_copies,
+    await_equal_replicas,
     await_members,
     confirmed,
     declared_quorum,
@@ -163,7 +163,7 @@ def test_force_boot_lets_one_member_serve(cluster):
     rejoin when they return, and republish their messages as flagged duplicates."""
     a, b, c = declared_quorum(three(cluster))
     fill(a, OLD)
-    await_equal_copies(a, 3)  # a confirm does not show that c has the message
+    await_equal_replicas(a, 3)  # a confirm does not show that c has the message
     for node in (c, a, b):
         node.freeze()
     for node in (c, a, b):

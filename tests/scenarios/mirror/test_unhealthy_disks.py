@@ -5,7 +5,7 @@ import concurrent.futures
 import pytest
 
 from tests.support.amqp.expectations import WITHIN
-from tests.support.mirrored import await_equal_copies, await_owner, declared_quorum, drained, fill, numbered
+from tests.support.mirrored import await_equal_replicas, await_owner, declared_quorum, drained, fill, numbered
 from tests.support.unhealthy_disk import FAILS, HANGS, UnhealthyDisks
 
 BEFORE, DURING = numbered(10, "before "), numbered(10, "during ")
@@ -29,7 +29,7 @@ def test_a_member_with_an_unhealthy_disk_stops_no_publisher(cluster, disks, faul
     disks.set(c.process.pid, fault)
     fill(b, DURING)
     disks.set(c.process.pid, 0)
-    await_equal_copies(a, 3)
+    await_equal_replicas(a, 3)
     assert drained(b) == BEFORE + DURING, "the messages"
 
 
@@ -37,7 +37,7 @@ def test_an_owner_whose_syncs_hang_is_replaced(cluster, disks):
     """The publishes that wait for its disk are confirmed by the next owner, once each."""
     a, b, c = declared_quorum(cluster.form("disc", "disc", "disc"))
     fill(b, BEFORE)
-    await_equal_copies(a, 3)
+    await_equal_replicas(a, 3)
     disks.set(a.process.pid, HANGS)
     fill(b, DURING, within=HANG_FOUND_WITHIN + WITHIN)
     await_owner(b, b, c)
@@ -48,7 +48,7 @@ def test_clients_of_a_leader_whose_syncs_hang_reach_the_next_owner(cluster, disk
     """The node cannot answer the controller's next leader, and still learns who has taken over its queue."""
     a, b, c = declared_quorum(cluster.form("disc", "disc", "disc"))
     fill(b, BEFORE)
-    await_equal_copies(a, 3)
+    await_equal_replicas(a, 3)
     disks.set(a.process.pid, HANGS)
     fill(b, DURING, within=HANG_FOUND_WITHIN + WITHIN)
     await_owner(a, b, c)
@@ -61,7 +61,7 @@ def test_publishes_wait_for_a_failover_that_busy_disks_delay(cluster, disks):
     """The owner is killed, and the other nodes need seconds to commit that. No publish gets a nack meanwhile."""
     a, b, c = declared_quorum(cluster.form("disc", "disc", "disc"))
     fill(b, BEFORE)
-    await_equal_copies(a, 3)
+    await_equal_replicas(a, 3)
     for node in (b, c):
         disks.set(node.process.pid, HANGS)
     a.kill()

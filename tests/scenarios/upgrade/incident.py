@@ -15,7 +15,7 @@ from tests.scenarios.cluster.test_proxies import PROXY_HOST, Proxy
 from tests.scenarios.upgrade.baseline import anonymous
 from tests.support.backlogs import depth
 from tests.support.cluster import SHORT_WAIT, Cluster, Node
-from tests.support.mirrored import await_equal_copies, await_mirrors, await_owner, fill, numbered, policy
+from tests.support.mirrored import await_equal_replicas, await_mirrors, await_owner, fill, numbered, policy
 from tests.support.paths import BUILD
 from tests.support.waiting import wait_for
 
@@ -86,7 +86,7 @@ def leave_c_behind(nodes, end):
         nodes["abc".index(queue[-1])].declare(queue=queue, durable=True, arguments=arguments)
         fill(a, EARLY, queue)
         if not queue.startswith("plain"):
-            await_equal_copies(a, 3, queue)
+            await_equal_replicas(a, 3, queue)
     for queue in "mirrored-c", "quorum-c":
         await_owner(a, c, queue=queue)
     end(c)
@@ -163,7 +163,7 @@ def write_divergent_messages(nodes):
     a.cluster.await_running(a, b)
     await_divergent(a, len(AT_B) - REPUBLISHED)
     assert depth(a, "m") == limit
-    await_equal_copies(a, 2)
+    await_equal_replicas(a, 2)
     b.stop()
     a.stop()
 

@@ -7,7 +7,7 @@ import pytest
 from tests.scenarios.upgrade.baseline import ACKED, ARCHIVES, BODIES, PAGED_COUNT, nodes_of, publish_keys
 from tests.scenarios.upgrade.outcome import await_latest_level
 from tests.support.backlogs import depth
-from tests.support.mirrored import await_equal_copies, drained, fill, serves
+from tests.support.mirrored import await_equal_replicas, drained, fill, serves
 from tests.support.waiting import wait_for
 
 
@@ -67,7 +67,7 @@ def test_data_directories_of_a_release_open(cluster, archive):
         node.launch()
     a, *_ = cluster.await_running(*(node.await_serving() for node in nodes))
     for queue in "quorum", "mirrored":
-        await_equal_copies(a, 3, queue)
+        await_equal_replicas(a, 3, queue)
     await_latest_level(a)
     check_definitions(a)
     check_messages(a)

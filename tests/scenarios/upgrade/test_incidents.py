@@ -18,7 +18,7 @@ from tests.scenarios.upgrade.incident import (
 )
 from tests.scenarios.upgrade.outcome import await_latest_level, check_contains, feature_level
 from tests.scenarios.upgrade.test_baselines import unpack
-from tests.support.mirrored import await_equal_copies, drained, fill, numbered, policy
+from tests.support.mirrored import await_equal_replicas, drained, fill, numbered, policy
 from tests.support.waiting import wait_for
 
 # The feature level that each release has committed.
@@ -60,7 +60,7 @@ def test_a_lagging_node_catches_up(cluster, archive):
     await_latest_level(c)
     c.ctl("authenticate_user", "alice", "secret")
     for queue in "mirrored-a", "mirrored-c", "mirrored-late", "quorum-a", "quorum-c":
-        await_equal_copies(c, 3, queue)
+        await_equal_replicas(c, 3, queue)
     assert {queue: drained(c, queue) for queue in REMAINING} == REMAINING
 
 
@@ -128,4 +128,4 @@ def test_a_split_ends_after_the_upgrade(cluster, archive, start):
         cluster.await_running(a, b.start())
     await_latest_level(b)
     check_contains(a, expected)
-    await_equal_copies(a, 2)
+    await_equal_replicas(a, 2)

@@ -9,7 +9,7 @@ import pytest
 from tests.scenarios.upgrade.outcome import await_latest_level, check_contains, feature_level
 from tests.scenarios.upgrade.test_splits import AT_LOSER, MixedPair
 from tests.scenarios.upgrade.versions import BASELINE, NEXT, needs_versions, starts_with_baseline
-from tests.support.mirrored import await_equal_copies, await_owner, fill, mirrored, numbered
+from tests.support.mirrored import await_equal_replicas, await_owner, fill, mirrored, numbered
 from tests.support.waiting import wait_for
 
 pytestmark = [needs_versions, starts_with_baseline]
@@ -97,7 +97,7 @@ def test_a_forced_node_of_the_old_version_is_followed_only_after_its_upgrade(clu
         node.version = NEXT
         node.restart()
         cluster.await_running(*nodes)
-        await_equal_copies(node, size)
+        await_equal_replicas(node, size)
     for node in nodes:
         await_latest_level(node, above=3)
     first.declare(queue="later", durable=True)

@@ -8,7 +8,7 @@ import pytest
 from tests.scenarios.upgrade.outcome import await_latest_level, check_contains, feature_level
 from tests.scenarios.upgrade.versions import NEXT, needs_versions, starts_with_baseline
 from tests.support.cluster import SHORT_WAIT
-from tests.support.mirrored import await_equal_copies, await_owner, declared, fill, numbered
+from tests.support.mirrored import await_equal_replicas, await_owner, declared, fill, numbered
 from tests.support.network import cut, namespaced_nodes
 
 pytestmark = [needs_versions, starts_with_baseline]
@@ -40,7 +40,7 @@ class MixedPair:
 
     def await_healed(self):
         self.cluster.await_running(*(node.await_serving() for node in self.nodes))
-        await_equal_copies(self.winner, 2)
+        await_equal_replicas(self.winner, 2)
 
     def upgrade(self, node):
         node.ctl("await_online_synchronized_mirror")
@@ -152,7 +152,7 @@ def test_an_upgrade_that_ends_during_a_split_loses_nothing(pair):
 def test_a_queue_that_the_winner_deletes_as_empty_comes_back(pair):
     """A queue deleted with if-empty during a split is declared again for the messages of the losing side."""
     pair.winner.declare(queue="m-deleted", durable=True)
-    await_equal_copies(pair.winner, 2, "m-deleted")
+    await_equal_replicas(pair.winner, 2, "m-deleted")
     with pair.split():
         for node in pair.nodes:
             await_owner(node, node, queue="m-deleted")

@@ -75,7 +75,7 @@ TEST_CASE("no event is published without a subscriber") {
   CHECK(fixture.messages().empty());
 }
 
-TEST_CASE("8.2/138 an event is a persistent message without a body, with a timestamp") {
+TEST_CASE("an event is a persistent message without a body, with a timestamp") {
   PublisherFixture fixture;
   fixture.subscribe("#");
   fixture.apply(fixture.declare("q"));
@@ -91,7 +91,7 @@ TEST_CASE("8.2/138 an event is a persistent message without a body, with a times
   CHECK(properties.timestamp == 1'700'000'000);
 }
 
-TEST_CASE("8.2/138 an event about a queue has its properties and its owner") {
+TEST_CASE("an event about a queue has its properties and its owner") {
   PublisherFixture fixture;
   fixture.subscribe("#");
   broker::QueueDefinition queue = fixture.catalog.queue_definition("q", {SessionId(9), NodeId(1), 2});

@@ -91,7 +91,7 @@ TEST_CASE("a long history for many queues is replayed in steps, and in its order
   CHECK(sent.size() < 30'000);
 }
 
-TEST_CASE("8.2/136 a new queue gets the last messages, oldest first, and again for each new binding") {
+TEST_CASE("a new queue gets the last messages, oldest first, and again for each new binding") {
   HistoryFixture fixture;
   fixture.declare("h", 2);
   fixture.catalog.declare_queue("q");

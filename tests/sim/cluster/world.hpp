@@ -186,7 +186,7 @@ class World {
 
   // disks/unhealthy_disks.cpp For a while the fsyncs of this node hang, fail or are slow, or those of all nodes are
   // slow.
-  void sicken_disk(Member& member);
+  void make_disk_unhealthy(Member& member);
   void report_disks();
 
   // orderly_stops.cpp

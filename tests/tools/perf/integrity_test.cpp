@@ -11,17 +11,17 @@ namespace {
 
 constexpr std::uint32_t kStream = 3;
 
-Stamp message(std::uint64_t sequence) { return {0, kStream, sequence}; }
+Marker message(std::uint64_t sequence) { return {0, kStream, sequence}; }
 
 }  // namespace
 
-TEST_CASE("a written stamp can be read") {
-  std::array<char, kStampBytes> bytes{};
-  write_stamp(bytes.data(), {123'456'789'012'345ull, kStreamsMax - 1, (1ull << 36) - 1});
-  const Stamp stamp = read_stamp(bytes.data());
-  CHECK(stamp.intended_ns == 123'456'789'012'345ull);
-  CHECK(stamp.stream == kStreamsMax - 1);
-  CHECK(stamp.sequence == (1ull << 36) - 1);
+TEST_CASE("a written marker can be read") {
+  std::array<char, kMarkerBytes> bytes{};
+  write_marker(bytes.data(), {123'456'789'012'345ull, kStreamsMax - 1, (1ull << 36) - 1});
+  const Marker marker = read_marker(bytes.data());
+  CHECK(marker.intended_ns == 123'456'789'012'345ull);
+  CHECK(marker.stream == kStreamsMax - 1);
+  CHECK(marker.sequence == (1ull << 36) - 1);
 }
 
 TEST_CASE("a longer pattern begins with the shorter one and does not repeat soon") {

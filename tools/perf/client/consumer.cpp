@@ -17,7 +17,7 @@ PerfConsumer::PerfConsumer(const Plan& plan, std::size_t index, const std::strin
       queue_(index % plan.queues),
       body_(body),
       counters_(counters),
-      stamped_(plan.body_bytes >= kStampBytes) {
+      marked_(plan.body_bytes >= kMarkerBytes) {
   connection_.open_channel(kChannel);
   if (plan.prefetch != 0) connection_.call<amqp::BasicQosOk>(kChannel, amqp::BasicQos{.prefetch_count = plan.prefetch});
 }
@@ -60,7 +60,7 @@ void PerfConsumer::on_header(std::string_view payload, std::uint64_t now_ns) {
   if (step == amqp::ContentAssembler::Step::error) throw BrokerError("the broker sent a content header out of order");
   intact_ = header.body_bytes == plan_.body_bytes;
   body_offset_ = 0;
-  stamp_bytes_.clear();
+  marker_bytes_.clear();
   if (step == amqp::ContentAssembler::Step::complete) complete(now_ns);
 }
 
@@ -68,12 +68,12 @@ void PerfConsumer::on_body(const amqp::Frame& frame, std::uint64_t now_ns) {
   const std::string_view part = frame.payload;
   const auto step = content_.body(part, frame.last);
   if (step == amqp::ContentAssembler::Step::error) throw BrokerError("the broker sent a body out of order");
-  if (stamped_ && body_offset_ < kStampBytes) {
-    if (body_offset_ == 0 && part.size() >= kStampBytes) {
-      stamp_ = read_stamp(part.data());
+  if (marked_ && body_offset_ < kMarkerBytes) {
+    if (body_offset_ == 0 && part.size() >= kMarkerBytes) {
+      marker_ = read_marker(part.data());
     } else {
-      stamp_bytes_.append(part.substr(0, kStampBytes - body_offset_));
-      if (stamp_bytes_.size() == kStampBytes) stamp_ = read_stamp(stamp_bytes_.data());
+      marker_bytes_.append(part.substr(0, kMarkerBytes - body_offset_));
+      if (marker_bytes_.size() == kMarkerBytes) marker_ = read_marker(marker_bytes_.data());
     }
   }
   if (plan_.check && intact_) intact_ = matches_body(part);
@@ -82,8 +82,8 @@ void PerfConsumer::on_body(const amqp::Frame& frame, std::uint64_t now_ns) {
 }
 
 bool PerfConsumer::matches_body(std::string_view part) const {
-  const std::size_t stamp_left = stamped_ && body_offset_ < kStampBytes ? kStampBytes - body_offset_ : 0;
-  const std::size_t skipped = std::min(stamp_left, part.size());
+  const std::size_t marker_left = marked_ && body_offset_ < kMarkerBytes ? kMarkerBytes - body_offset_ : 0;
+  const std::size_t skipped = std::min(marker_left, part.size());
   const std::size_t bytes = part.size() - skipped;
   return bytes == 0 || std::memcmp(part.data() + skipped, body_.data() + body_offset_ + skipped, bytes) == 0;
 }
@@ -91,9 +91,9 @@ bool PerfConsumer::matches_body(std::string_view part) const {
 void PerfConsumer::complete(std::uint64_t now_ns) {
   ++counters_.delivered;
   if (redelivered_) ++counters_.redelivered;
-  if (stamped_ && intact_) {
-    if (counters_.measuring) counters_.latency_ns.add(now_ns > stamp_.intended_ns ? now_ns - stamp_.intended_ns : 0);
-    if (plan_.check) counters_.integrity.delivered(index_, queue_, stamp_, redelivered_);
+  if (marked_ && intact_) {
+    if (counters_.measuring) counters_.latency_ns.add(now_ns > marker_.intended_ns ? now_ns - marker_.intended_ns : 0);
+    if (plan_.check) counters_.integrity.delivered(index_, queue_, marker_, redelivered_);
   } else if (plan_.check && !intact_) {
     counters_.integrity.corrupted();
   }

@@ -15,7 +15,7 @@ namespace warren::perf {
 
 class PerfConsumer {
  public:
-  // Requires: everything passed by reference outlives it. `body`: the expected body, apart from its stamp.
+  // Requires: everything passed by reference outlives it. `body`: the expected body, apart from its marker.
   PerfConsumer(const Plan& plan, std::size_t index, const std::string& body, Counters& counters);
 
   AmqpConnection& connection() { return connection_; }
@@ -41,7 +41,7 @@ class PerfConsumer {
   std::size_t queue_;
   const std::string& body_;
   Counters& counters_;
-  bool stamped_;
+  bool marked_;
 
   // The current delivery.
   amqp::ContentAssembler content_;
@@ -49,8 +49,8 @@ class PerfConsumer {
   bool redelivered_ = false;
   bool intact_ = true;
   std::uint64_t body_offset_ = 0;
-  Stamp stamp_;
-  std::string stamp_bytes_;  // collects a stamp that is split across frames
+  Marker marker_;
+  std::string marker_bytes_;  // collects a marker that is split across frames
 
   std::uint64_t unacked_ = 0;
 };

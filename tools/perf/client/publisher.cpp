@@ -34,7 +34,7 @@ Publisher::Publisher(const Plan& plan, const Topology& topology, std::size_t ind
       counters_(counters),
       keys_(topology.keys_of_publisher(index)),
       first_stream_(static_cast<std::uint32_t>(index * topology.keys())),
-      stamped_(plan.body_bytes >= kStampBytes),
+      marked_(plan.body_bytes >= kMarkerBytes),
       has_message_ids_(plan.has_message_ids),
       quota_(quota(plan, index)),
       missing_(keys_.size()) {
@@ -114,12 +114,12 @@ void Publisher::prepare(std::uint64_t messages, std::uint64_t now_ns) {
   for (std::uint64_t i = 0; i < messages; ++i) {
     const std::uint64_t message = sent_ + i;
     const std::uint64_t intended = interval_ns_ == 0 ? now_ns : intended_ns(message);
-    if (stamped_)
-      write_stamp(encoded_.data() + offsets_[first + i].stamp,
-                  {intended, stream(keys_[message % keys_.size()]), message / keys_.size()});
+    if (marked_)
+      write_marker(encoded_.data() + offsets_[first + i].marker,
+                   {intended, stream(keys_[message % keys_.size()]), message / keys_.size()});
     if (has_message_ids_) {
-      // The ID is the last property, so only the end of its frame and the head of the next one precede the stamp.
-      char* const id = encoded_.data() + offsets_[first + i].stamp - amqp::kFrameHeadBytes - 1 - kMessageIdBytes;
+      // The ID is the last property, so only the end of its frame and the head of the next one precede the marker.
+      char* const id = encoded_.data() + offsets_[first + i].marker - amqp::kFrameHeadBytes - 1 - kMessageIdBytes;
       write_hexadecimal(id, start_ns_ ^ std::uint64_t{first_stream_} << 40);
       write_hexadecimal(id + 16, message);
     }
@@ -158,11 +158,11 @@ void Publisher::on_method(std::string_view payload, std::uint64_t now_ns) {
   content_.begin(id);
 }
 
-// Reads only the stamp at the start of a returned body.
+// Reads only the marker at the start of a returned body.
 void Publisher::on_body(const amqp::Frame& frame) {
   content_.body(frame.payload, frame.last);
-  if (!stamped_ || !frame.first || frame.payload.size() < kStampBytes) return;
-  const std::size_t key = read_stamp(frame.payload.data()).stream - first_stream_;
+  if (!marked_ || !frame.first || frame.payload.size() < kMarkerBytes) return;
+  const std::size_t key = read_marker(frame.payload.data()).stream - first_stream_;
   const auto found = std::find(keys_.begin(), keys_.end(), key);
   if (found != keys_.end()) ++missing_[static_cast<std::size_t>(found - keys_.begin())];
 }

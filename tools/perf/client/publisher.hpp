@@ -16,7 +16,7 @@
 
 namespace warren::perf {
 
-// All messages are encoded in advance, in one buffer that is sent repeatedly. Only their stamps and message IDs are
+// All messages are encoded in advance, in one buffer that is sent repeatedly. Only their markers and message IDs are
 // rewritten.
 class Publisher {
  public:
@@ -62,7 +62,7 @@ class Publisher {
   Counters& counters_;
   std::vector<std::size_t> keys_;
   std::uint32_t first_stream_;
-  bool stamped_;
+  bool marked_;
   bool has_message_ids_;
   std::uint64_t quota_;
   double interval_ns_ = 0;  // the time between messages; 0 if the rate is unlimited
@@ -72,7 +72,7 @@ class Publisher {
 
   struct MessageOffsets {
     std::size_t begin;
-    std::size_t stamp;
+    std::size_t marker;
   };
   ByteBuffer encoded_;
   std::vector<MessageOffsets> offsets_;

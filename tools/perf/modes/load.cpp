@@ -212,9 +212,9 @@ void Load::drain(std::uint64_t now_ns) {
     progress_ = progress;
     progress_ns_ = now_ns;
   }
-  const bool silent = answered && now_ns - progress_ns_ > kDrainIdleTimeout_ns && !expected_deliveries();
+  const bool is_idle = answered && now_ns - progress_ns_ > kDrainIdleTimeout_ns && !expected_deliveries();
   const bool stuck = now_ns - progress_ns_ > as_ns(plan_.drain_s);
-  if (!(answered && all_arrived()) && !silent && !stuck) return;
+  if (!(answered && all_arrived()) && !is_idle && !stuck) return;
   drained_ = !stuck;
   if (plan_.count != 0)
     to_ = take_sample(plan_, counters_, consumers_.empty() ? now_ns : std::max(last_delivery_ns_, to_.at_ns));
@@ -222,7 +222,7 @@ void Load::drain(std::uint64_t now_ns) {
 }
 
 std::uint64_t Load::count_lost() const {
-  if (!plan_.check || consumers_.empty() || plan_.body_bytes < kStampBytes) return 0;
+  if (!plan_.check || consumers_.empty() || plan_.body_bytes < kMarkerBytes) return 0;
   std::uint64_t lost = 0;
   for (const auto& publisher : publishers_)
     for (const Publisher::ExpectedMessages& due : publisher->expected_messages()) {

@@ -29,7 +29,7 @@ std::vector<const broker::QueueDefinition*> queues_of(const broker::Catalog& cat
 
 void DiskWork::inject_fault(Member& member) {
   if (rng_.one_in(3) && can_damage(member)) return damage(member, false);
-  world_.sicken_disk(member);
+  world_.make_disk_unhealthy(member);
 }
 
 // The other members would elect one that lacks the message, if they trusted the victim.

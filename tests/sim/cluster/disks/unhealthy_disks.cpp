@@ -9,7 +9,7 @@ constexpr Micros kSyncDelayMax = 300 * kMilli;
 
 }  // namespace
 
-void World::sicken_disk(Member& member) {
+void World::make_disk_unhealthy(Member& member) {
   const Micros duration = random_duration(kUnhealthyMax);
   DiskSettings unhealthy = storage_plan_.disk;
   const std::uint64_t choice = rng_.below(3);

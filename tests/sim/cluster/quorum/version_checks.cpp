@@ -74,7 +74,7 @@ void VersionChecks::check_contents(const Member& member, const broker::QueueDefi
   if (messages.ref() != queue.ref) return;
   const broker::PositionSet older = messages.positions().below(broker::first_position(queue.ref.epoch));
   if (const broker::PositionSet missing = older.without(positions_of(*replica)); !missing.empty())
-    world_.sim_.fail("a copy with the stamp of an epoch has the messages of former ones", "{} lacks {} of {}",
+    world_.sim_.fail("a replica with the version of an epoch has the messages of former ones", "{} lacks {} of {}",
                      member.identity.name, missing.count(), queue.name);
 }
 
@@ -86,7 +86,7 @@ void VersionChecks::check_confirm(const Member& owner, const broker::QueueDefini
   };
   const auto versions = static_cast<std::size_t>(std::ranges::count_if(broker::members_of(queue), has_version));
   if (versions + queue.group->vacant_seats < broker::majority_of(queue))
-    world_.sim_.fail("an owner confirms only when a majority has a stamp of its epoch", "{} in epoch {} with {}",
+    world_.sim_.fail("an owner confirms only when a majority has a version of its epoch", "{} in epoch {} with {}",
                      queue.name, queue.ref.epoch.value, versions);
 }
 

@@ -5,7 +5,7 @@
 
 #include "tests/shard/lone_shard.hpp"
 
-namespace warren::shard::logins_test {
+namespace warren::shard::authentication_test {
 namespace {
 
 using access::LoginThrottle;
@@ -60,4 +60,4 @@ TEST_CASE("a login with a slow hash waits for the driver, whose result decides")
   CHECK(lone.connections() == 1);
 }
 
-}  // namespace warren::shard::logins_test
+}  // namespace warren::shard::authentication_test
