@@ -1,14 +1,13 @@
-"""Compares what RabbitMQ and Warren have answered and done, and checks the differences against the documented ones."""
+"""Compares what RabbitMQ and Warren have answered and done, and checks the differences against the deliberate ones."""
 
 import dataclasses
 import fnmatch
 import json
+import pathlib
 import re
+import tomllib
 
-from tests.support.paths import ROOT
-
-DOCUMENTED = ROOT / "docs/reference/differences.md"
-TOOLS_HEADING = "\n## Command-line tools\n"  # the tables before it describe the HTTP API
+DELIBERATE = pathlib.Path(__file__).with_name("deliberate.toml")
 
 # Fields whose values, and all values within them, depend on the machine, the moment or the product. Only their types
 # count.
@@ -99,8 +98,9 @@ def compare(theirs, ours):
 
 @dataclasses.dataclass
 class Deliberate:
-    """A row of the documented list: patterns of names of cases, and of their differences."""
+    """An entry of deliberate.toml: patterns for the names of cases, and for their differences."""
 
+    reason: str
     cases: list
     differences: list
     used: set = dataclasses.field(default_factory=set)
@@ -122,24 +122,11 @@ class Deliberate:
         return [pattern for pattern in self.cases + self.differences if pattern not in self.used]
 
 
-def read_deliberate(markdown):
-    """Reads the rows `| reason | requests | differences |`, whose last two cells have patterns as code."""
-    rows = [
-        [re.findall(r"`([^`]+)`", cell) for cell in line.split("|")[2:-1]]
-        for line in markdown.splitlines()
-        if line.startswith("|")
-    ]
-    return [Deliberate(*row) for row in rows if any(row)]
-
-
-def documented_for_api():
-    return read_deliberate(DOCUMENTED.read_text().partition(TOOLS_HEADING)[0])
-
-
-def documented_for_tools():
-    return read_deliberate(DOCUMENTED.read_text().partition(TOOLS_HEADING)[2])
+def read_deliberate(kind):
+    """Returns the entries for "api" or for "tools", with no pattern marked as used."""
+    return [Deliberate(**entry) for entry in tomllib.loads(DELIBERATE.read_text())[kind]]
 
 
 def unexplained(case, found, deliberate):
-    """Returns the differences that no row covers, and notes in the rows which patterns apply."""
+    """Returns the differences that no entry covers, and notes in the entries which patterns apply."""
     return [difference for difference in found if not [row for row in deliberate if row.covers(case, difference)]]

@@ -151,4 +151,11 @@ PLAIN_EXAMPLES = [
     Case("GET health/checks/caught-up"),
     Case("POST login", b"username=guest&password=guest", headers={"content-type": "application/x-www-form-urlencoded"}),
     Case("GET config/effective"),
+    Case("GET exchanges/v/x/sources"),
+    *(Case(f"POST {kind}/v/new/preview", POLICY) for kind in ("policies", "operator-policies")),
+    Case("POST queues/v/q/convert/preview", {"type": "classic"}),
+    # These change nothing, because the fixture could not undo an update or a pause.
+    *(Case(f"POST {path}", {}) for path in ("queues/v", "queues/v/q/update")),
+    Case("PUT queues/v/absent/pause", {}),
+    Case("PUT queues/v/q/resume", {}),
 ]

@@ -1,12 +1,8 @@
-"""Checks that the comparison finds each kind of difference, and that the documented list hides only what it names."""
+"""Checks that the comparison finds each kind of difference, and that a deliberate one hides only what it names."""
 
-from tests.differential.compare import compare, read_deliberate, unexplained
+import pytest
 
-LIST = """
-| reason | requests | differences |
-| --- | --- | --- |
-| why `code` | `GET a*` `GET b` | `body[x] is missing` `status is 400, not *` |
-"""
+from tests.differential.compare import Deliberate, compare, read_deliberate, unexplained
 
 
 def of_bodies(theirs, ours):
@@ -38,8 +34,14 @@ def test_objects_in_lists_are_compared_by_their_identity():
     assert of_bodies(theirs, ours) == ["body.durable is false, not true", "body[b] is missing", "body[c] is extra"]
 
 
-def test_a_row_covers_only_its_differences_of_its_requests():
-    rows = read_deliberate(LIST)
+def test_an_entry_covers_only_its_differences_of_its_requests():
+    rows = [Deliberate("why", ["GET a*", "GET b"], ["body[x] is missing", "status is 400, not *"])]
     assert unexplained("GET a: note", ["body[x] is missing", "body[y] is missing"], rows) == ["body[y] is missing"]
     assert unexplained("GET c", ["status is 400, not 200"], rows) == ["status is 400, not 200"]
     assert rows[0].unused() == ["GET b", "status is 400, not *"]
+
+
+@pytest.mark.parametrize("kind", ["api", "tools"])
+def test_every_deliberate_difference_has_a_reason_and_patterns(kind):
+    entries = read_deliberate(kind)
+    assert entries and [entry for entry in entries if not (entry.reason and entry.cases and entry.differences)] == []

@@ -8,7 +8,7 @@ import pytest
 
 from tests.differential import commands
 from tests.differential.broker import Broker
-from tests.differential.compare import compare, documented_for_api, unexplained
+from tests.differential.compare import compare, read_deliberate, unexplained
 from tests.differential.examples import EXAMPLES, PLAIN_EXAMPLES
 from tests.differential.reference import Reference
 from tests.differential.special_cases import SPECIAL_CASES
@@ -81,8 +81,8 @@ NAMES = [*(case.name for case in CASES), *commands.QUESTIONS]
 
 @dataclasses.dataclass
 class Comparison:
-    differences: dict  # by the name of each selected request: those that no row of `deliberate` explains
-    deliberate: list  # the rows of docs/reference/differences.md, which know their unused patterns
+    differences: dict  # by the name of each selected request: those that no entry of `deliberate` explains
+    deliberate: list  # the entries of deliberate.toml, which know their unused patterns
     routes: list  # of the running Warren
     paths_of_rabbitmq: list
 
@@ -105,7 +105,7 @@ def comparison(request):
         routes = routes_of_warren(brokers[warren])
         theirs, ours = threads.map(lambda node: observe_all(brokers[node], node, cases, questions), brokers)
         paths = commands.paths_of_rabbitmq(rabbitmq)
-    deliberate = documented_for_api()
+    deliberate = read_deliberate("api")
     differences = {name: unexplained(name, compare(theirs[name], ours[name]), deliberate) for name in theirs}
     return Comparison(differences, deliberate, routes, paths)
 

@@ -1,11 +1,13 @@
-"""Checks that the comparison finds each kind of difference, and that the documented list hides only what it names."""
+"""Checks that the comparison finds each kind of difference, and that a deliberate one hides only what it names."""
 
-from tests.differential.compare import documented_for_tools, read_deliberate
+from tests.differential.compare import Deliberate, read_deliberate
 from tests.differential.ctl.results import SEQUENCES, compare, problems
 from tests.differential.ctl.script import LINE, normalized
 from tests.support.operated import HOST
 
-LIST = "| why | `reset` | `b: reset: exit code is 70, not 0` |"
+
+def entries():
+    return [Deliberate("why", ["reset"], ["b: reset: exit code is 70, not 0"])]
 
 
 def command(line, code=0, **more):
@@ -32,11 +34,11 @@ def test_pids_become_sorted_node_names():
     assert normalized({"mirror_pids": [f"<c@{HOST}.1.2.3>", f"<b@{HOST}.4.5.6>"]}) == {"mirror_pids": ["b", "c"]}
 
 
-def test_a_row_covers_only_its_sequence_and_must_still_apply():
+def test_an_entry_covers_only_its_sequence_and_must_still_apply():
     found = {"b: reset: exit code is 70, not 0": ""}
-    assert problems("reset", found, read_deliberate(LIST)) == []
-    assert problems("join", found, read_deliberate(LIST)) == list(found)
-    assert problems("reset", {}, read_deliberate(LIST)) == [
+    assert problems("reset", found, entries()) == []
+    assert problems("join", found, entries()) == list(found)
+    assert problems("reset", {}, entries()) == [
         "documented, but no longer occurs: b: reset: exit code is 70, not 0"
     ]
 
@@ -46,4 +48,4 @@ def test_all_lines_are_well_formed():
 
 
 def test_documented_sequences_exist():
-    assert {name for row in documented_for_tools() for name in row.cases} <= set(SEQUENCES)
+    assert {name for row in read_deliberate("tools") for name in row.cases} <= set(SEQUENCES)

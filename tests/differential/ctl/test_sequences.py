@@ -4,7 +4,7 @@ import contextlib
 
 import pytest
 
-from tests.differential.compare import documented_for_tools
+from tests.differential.compare import read_deliberate
 from tests.differential.ctl import results
 from tests.differential.ctl.nodes import BROKERS
 from tests.differential.ctl.script import Script
@@ -31,5 +31,5 @@ def test_both_brokers_agree(request, new_cluster, name):
     theirs, ours = (results.load(directory, broker, name) for broker in ("rabbitmq", "warren"))
     if not (theirs and ours):
         pytest.skip(f"recorded, but {directory} has no current result of the other broker")
-    if problems := results.problems(name, results.compare(theirs, ours), documented_for_tools()):
+    if problems := results.problems(name, results.compare(theirs, ours), read_deliberate("tools")):
         pytest.fail("\n".join(problems), pytrace=False)
