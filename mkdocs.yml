@@ -7,6 +7,8 @@ extra_css: [site.css]
 
 theme:
   name: material
+  logo: logo.svg
+  favicon: logo.svg
   font: false  # the site loads nothing from other hosts
   features: [navigation.tabs, navigation.sections, navigation.top, search.highlight]
   palette:
@@ -20,15 +22,12 @@ markdown_extensions:
   - pymdownx.superfences
   - toc: {permalink: true, toc_depth: 3}
 
-# An entry that ends with a slash stands for all pages of that directory.
+# The same pages as in docs/README.md. The pages for contributors are not on the site (tools/manual.py).
 nav:
   - Home: index.md  # docs/home.md
   - Tutorials:
       - tutorials/first-messages.md
-      - tutorials/worker-with-retries.md
       - tutorials/three-nodes.md
-      - tutorials/replace-a-node.md
-      - tutorials/restore-a-backup.md
   - Guides:
       - Writing applications:
           - guides/routing.md
@@ -66,9 +65,7 @@ nav:
           - guides/production.md
       - Operations:
           - guides/troubleshooting.md
-          - guides/doctor.md
-          - guides/alerts.md
-          - guides/backlogs.md
+          - guides/monitoring.md
           - guides/command-line.md
           - guides/web.md
           - guides/messages.md
@@ -78,39 +75,17 @@ nav:
           - guides/definitions.md
           - guides/upgrading.md
   - Reference:
+      - reference/differences.md
       - reference/glossary.md
       - reference/settings.md
       - reference/commands.md
       - reference/http-api.md
       - reference/metrics.md
       - reference/events.md
-      - reference/differences.md
-      - reference/conformance.md
-      - reference/everyday-events.md
-      - reference/degraded-operation.md
       - reference/message-loss.md
       - reference/reliability.md
       - reference/limitations.md
       - known-issues.md
       - figures.md
       - repository/CHANGELOG.md
-  - Internals:
-      - internals/README.md
-      - repository/ARCHITECTURE.md
-      - internals/failover.md
-      - internals/election.md
-      - internals/slot-hand-over.md
-      - internals/placement.md
-      - internals/lanes.md
-      - internals/two-node-split.md
-      - internals/dead-letters.md
-      - internals/recovery.md
-      - internals/compatibility.md
-      - repository/CONTRIBUTING.md
-      - style.md
-      - Decisions:
-          - One node: decisions/
-          - Clusters: decisions/cluster/
-          - Administration: decisions/operating/
-          - Building: decisions/building/
   - All pages: contents.md  # docs/README.md

@@ -9,9 +9,8 @@ configure_file(input: 'warren.service.in', output: 'warren.service', install_dir
 install_data('warren.sysusers', rename: 'warren.conf', install_dir: prefix / 'lib/sysusers.d')
 meson.add_install_script('install_settings.sh', files('warren.conf'), sysconfdir / 'warren')
 
-install_data('../README.md', '../CHANGELOG.md', '../compose.yaml', install_dir: datadir / 'doc/warren')
 install_subdir('helm', install_dir: datadir / 'warren')
-install_subdir('../docs', install_dir: datadir / 'doc/warren', exclude_directories: ['decisions', 'screenshots'])
+meson.add_install_script('../tools/manual.py', datadir / 'doc/warren')
 
 rabbitmq_names = []
 if get_option('rabbitmq_names')

@@ -1,7 +1,7 @@
 """Hooks for MkDocs, with which the same files are readable in the repository and on the site (mkdocs.yml).
 
-Pages link to files outside docs/, such as ARCHITECTURE.md or an example. The site has each of these as a page below
-repository/, so that no link leads nowhere.
+The site contains the manual that manual.py defines. Its files outside docs/, such as the changelog or an example, become
+pages below repository/.
 
 A repository shows docs/README.md first, which lists all pages. The site begins with docs/home.md instead.
 """
@@ -10,28 +10,25 @@ import json
 import os
 import pathlib
 import re
+import sys
 
 from mkdocs.structure.files import File
 
-ROOT = pathlib.Path(__file__).resolve().parents[1]
+# MkDocs loads this file by its path, so the repository is not on the module search path.
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
+from tools.manual import ROOT, is_in_manual, target_of, without_outside_links  # noqa: E402
+
 DOCS = ROOT / "docs"
 HOME = ROOT / "docs/home.md"
+OVERVIEW_OF_CHANGES = ROOT / "docs/reference/differences.md"
 RENAMED = {HOME: "index", ROOT / "docs/README.md": "contents"}
 # A paragraph that is only a link to a section of the README. The home page shows that section instead.
 QUOTE = re.compile(r"(?<=\n\n)\[(?P<title>[^]]+)\]\(\.\./README\.md#[\w-]+\)$", re.MULTILINE)
 # Matches code blocks too, so that the links in them are passed over.
 LINK = re.compile(r"^ *```.*?^ *```$|\]\((?![a-z]+:)(?P<path>[^)#\s]+)", re.MULTILINE | re.DOTALL)
-# Pages that repeat the terms of the guides so often that they would outrank them: decision records, test results, and the
-# sources and module READMEs below repository/.
-NOT_SEARCHED = re.compile(
-    r"decisions/|reference/(conformance|differences|everyday-events|reliability)/|repository/(?!(ARCHITECTURE|CHANGELOG|CONTRIBUTING)/)"
-)
-
-
-def target_of(page, path):
-    """Returns the file to which a link leads. A directory stands for its README."""
-    target = pathlib.Path(os.path.normpath(page.parent / path))
-    return target / "README.md" if target.is_dir() else target
+TITLE = re.compile(r"^# (.+)$", re.MULTILINE)
+# The README, the changelog and the examples repeat the terms of the guides, and would outrank the pages that explain them.
+NOT_SEARCHED = "repository/"
 
 
 def site_path(file):
@@ -47,28 +44,15 @@ def linked_files(page):
     if page.suffix != ".md":
         return []
     targets = [target_of(page, link["path"]) for link in LINK.finditer(page.read_text()) if link["path"]]
-    return [target for target in targets if target.is_file()]
+    return [target for target in targets if target.is_file() and is_in_manual(target)]
 
 
 def github_anchor(title, _separator):
     return re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-")
 
 
-def expand_directories(entry):
-    """Replaces each entry of the navigation that ends with a slash by the pages of that directory."""
-    if isinstance(entry, list):
-        return [expand_directories(one) for one in entry]
-    if isinstance(entry, dict):
-        return {title: expand_directories(one) for title, one in entry.items()}
-    if not entry.endswith("/"):
-        return entry
-    pages = sorted((DOCS / entry).glob("*.md"), key=lambda page: (page.name != "README.md", page.name))
-    return [site_path(page) for page in pages]
-
-
 def on_config(config):
     config["mdx_configs"].setdefault("toc", {})["slugify"] = github_anchor
-    config["nav"] = expand_directories(config["nav"])
 
 
 def site_file(source, config):
@@ -78,10 +62,14 @@ def site_file(source, config):
 
 
 def on_files(files, config):
+    for file in list(files):
+        source = pathlib.Path(file.abs_src_path).resolve()
+        if source.is_relative_to(DOCS) and not is_in_manual(source):
+            files.remove(file)
     for source in RENAMED:
         files.remove(files.get_file_from_path(source.name))
         files.append(site_file(source, config))
-    unvisited = list(DOCS.rglob("*.md"))
+    unvisited = [page for page in DOCS.rglob("*.md") if is_in_manual(page)]
     while unvisited:
         for target in linked_files(unvisited.pop()):
             if files.get_file_from_path(site_path(target)) is None:
@@ -101,6 +89,13 @@ def on_page_markdown(markdown, page, **_):
     if source.suffix != ".md":
         return f"# {source.relative_to(ROOT)}\n\n````{source.suffix[1:] or 'text'}\n{source.read_text()}````\n"
 
+    # MkDocs 1.4 derives the title from the file name if a comment precedes the heading, as in the generated references.
+    if markdown.startswith("<!--"):
+        page.title = TITLE.search(markdown)[1]
+
+    if source == OVERVIEW_OF_CHANGES:
+        page.meta["hide"] = ["toc"]  # its tables need the width
+
     if source == HOME:
         page.meta["hide"] = ["navigation", "toc"]
         markdown = QUOTE.sub(quoted_section, markdown)
@@ -110,12 +105,12 @@ def on_page_markdown(markdown, page, **_):
             return link[0]
         return "](" + os.path.relpath(site_path(target_of(source, link["path"])), os.path.dirname(site_path(source)))
 
-    return LINK.sub(on_site, markdown)
+    return LINK.sub(on_site, without_outside_links(source, markdown))
 
 
 def on_post_build(config):
     """Removes pages from the search index. The theme's own option for this needs a newer version than Debian 12 has."""
     path = pathlib.Path(config["site_dir"], "search/search_index.json")
     index = json.loads(path.read_text())
-    index["docs"] = [entry for entry in index["docs"] if not NOT_SEARCHED.match(entry["location"])]
+    index["docs"] = [entry for entry in index["docs"] if not entry["location"].startswith(NOT_SEARCHED)]
     path.write_text(json.dumps(index))

@@ -19,17 +19,21 @@ def exists(directory, path):
     return any(directory.glob(path.rstrip("/"))) or any(directory.glob(path.rstrip("/") + ".*"))
 
 
+def dead_links(page):
+    """Yields the links of `page` whose file or heading does not exist."""
+    for path, anchor in LINK.findall(CODE_BLOCK.sub("", page.read_text())):
+        target = page.parent / path if path else page
+        if not target.exists() or (anchor and anchor not in anchors(target)):
+            yield f"{path}#{anchor}" if anchor else path
+
+
 def broken(root, page):
     """Yields what `page` names but the tree lacks.
 
     A path counts if its first part is a directory of the tree or beside the page.
     """
-    text = CODE_BLOCK.sub("", page.read_text())
-    for path, anchor in LINK.findall(text):
-        target = page.parent / path if path else page
-        if not target.exists() or (anchor and anchor not in anchors(target)):
-            yield f"{path}#{anchor}" if anchor else path
-    for path in PATH.findall(text):
+    yield from dead_links(page)
+    for path in PATH.findall(CODE_BLOCK.sub("", page.read_text())):
         first = path.partition("/")[0]
         if first in ("build", "var", "..") or path.startswith("./") or PLACEHOLDER.search(path):
             continue

@@ -11,6 +11,7 @@ import pytest
 from tests.docs.links import CODE_BLOCK
 from tests.support.paths import ROOT
 from tests.support.requirements import require_programs
+from tools.manual import is_in_manual
 
 # Words of the implementation, by their anchors in the glossary.
 INTERNAL_WORDS = {
@@ -23,6 +24,24 @@ INTERNAL_WORDS = {
     "scrub": "scrub",
     "shard": "shards?",
     "wal": "WAL",
+}
+# What newcomers search for, and the page that must be among the first three results.
+SEARCHES = {
+    "differences from RabbitMQ": "reference/differences",
+    "lazy queues": "reference/differences",
+    "cluster operator": "reference/differences",
+    "too many open files": "guides/troubleshooting",
+    "reset admin password": "guides/troubleshooting",
+    "inequivalent arg": "guides/troubleshooting",
+    "Terraform": "guides/definitions",
+    "Ansible": "guides/definitions",
+    "Testcontainers": "guides/installing",
+    "backpressure": "guides/confirms-and-acks",
+    "poison message": "guides/retries",
+    "rolling upgrade": "guides/upgrading",
+    "rotate TLS certificate": "guides/security",
+    "high availability": "guides/high-availability",
+    "authentication": "guides/logins",
 }
 # Python-Markdown is stricter than the viewers of repositories: it leaves a list or table without a blank line as text.
 UNCONVERTED = re.compile(r"<(?:p|li)>(?:(?!</?(?:p|li|pre|ul|ol)\b).)*?\n *(?:```|- |1\. |\| ---).{0,60}", re.DOTALL)
@@ -42,22 +61,52 @@ def pages_for_users():
     return sorted([*ROOT.glob("docs/tutorials/*.md"), *ROOT.glob("docs/guides/*.md")])
 
 
-def test_search_finds_the_sections_of_all_four_parts(site):
+@pytest.fixture(scope="module")
+def search_results(site):
+    """The best location on each page that a query finds, in the order in which the site shows them."""
+    require_programs("node")
+    command = ["node", ROOT / "tests/docs/search.js", site, *SEARCHES]
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stderr
+    return json.loads(done.stdout)
+
+
+@pytest.mark.parametrize("query", SEARCHES)
+def test_search_finds_the_answer_among_the_first_three_results(search_results, query):
+    found = search_results[query]
+    pages = [location.partition("#")[0].rstrip("/") for location in found]
+    assert SEARCHES[query] in pages[:3], f"the first results for '{query}' are {found[:6]}"
+
+
+def test_search_covers_tutorials_guides_and_reference_but_not_the_changelog(site):
     index = json.loads((site / "search/search_index.json").read_text())
     parts = {entry["location"].partition("/")[0] for entry in index["docs"] if "#" in entry["location"]}
-    assert parts >= {"tutorials", "guides", "reference", "internals"}
+    assert parts >= {"tutorials", "guides", "reference"} and "repository" not in parts
 
 
-def test_search_leaves_out_decision_records_and_test_pages(site):
-    index = json.loads((site / "search/search_index.json").read_text())
-    hidden = ("decisions/", "reference/conformance/", "repository/tests/")
-    assert [entry["location"] for entry in index["docs"] if entry["location"].startswith(hidden)] == []
+def test_pages_for_contributors_are_not_on_the_site(site):
+    names = ("decisions", "internals", "style", "repository/ARCHITECTURE", "repository/CONTRIBUTING", "repository/tests")
+    assert [name for name in names if (site / name).exists()] == []
+
+
+def test_links_and_images_lead_to_files_of_the_site(site):
+    dead = [
+        f"{page.relative_to(site)}: {path}"
+        for page in site.rglob("index.html")
+        for path in re.findall(r'<(?:a|img|link)\b[^>]* (?:href|src)="(?![a-z]+:)([^"#]+)', page.read_text())
+        if not (page.parent / path).exists()
+    ]
+    assert dead == []
+
+
+def test_navigation_uses_the_headings_of_generated_pages(site):
+    assert re.search(r'href="reference/http-api/"[^>]*>\s*(<span[^>]*>\s*)?HTTP API', (site / "index.html").read_text())
 
 
 def test_navigation_leads_to_every_page(site):
     home = (site / "index.html").read_text()
-    pages = [page.relative_to(ROOT / "docs") for page in ROOT.glob("docs/**/*.md") if page.name != "README.md"]
-    directories = {str(page.with_suffix("")) for page in pages} - {"home"} | {"contents"}  # "contents" is docs/README.md
+    pages = [page.relative_to(ROOT / "docs") for page in ROOT.glob("docs/**/*.md") if is_in_manual(page)]
+    directories = {str(page.with_suffix("")) for page in pages} - {"home", "README"} | {"contents"}  # "contents" is docs/README.md
     assert [directory for directory in sorted(directories) if f'href="{directory}/"' not in home] == []
 
 

@@ -19,6 +19,7 @@ for program in warren warrenctl warren-perf warren-logdump rabbitmqctl; do
   "bin/$program" --help >/dev/null
   grep -q '^\.SH NAME' "share/man/man8/$program.8"
 done
+test -s share/doc/warren/compose.yaml
 bash -n share/bash-completion/completions/rabbitmqctl
 grep -q '^ExecStart=/usr/local/bin/warren .* /usr/local/etc/warren/warren.conf$' lib/systemd/system/warren.service
 bin/warren --check-config etc/warren/warren.conf
