@@ -271,7 +271,8 @@ const SwarmWork::Choice SwarmWork::kFaults[] = {
        work.world_.remove_node(*at);
      }},
     {"full disks", [](SwarmWork& work, Member& member) { work.world_.fill_disk(member); }},
-    {"unhealthy disks", [](SwarmWork& work, Member& member) { work.world_.make_disk_unhealthy(member); }},
+    // A seed selects features by their names, so another name would change what every recorded seed does.
+    {"sick disks", [](SwarmWork& work, Member& member) { work.world_.make_disk_unhealthy(member); }},
     {"memory alarms",
      [](SwarmWork& work, Member& member) { work.set_memory_alarm(member, work.shared_.rng.one_in(3)); }},
     {"clock steps",
