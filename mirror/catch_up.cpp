@@ -201,7 +201,7 @@ void Replicator::send_collected(MirrorProgress& progress, const Now& now, Replic
     const StoredMessage& one = progress.collected.back();
     // A message that was removed since it was collected is no longer missing, and must not return on the mirror.
     if (progress.missing.contains(one.position)) {
-      // The clocks of two nodes may differ, so the mirror gets the time that is left (decision 37).
+      // The clocks of two nodes may differ, so the mirror gets the time that is left (docs/internals/storage.md).
       const Instant deadline = to_instant(one.deadline, now);
       writer.enqueue(queue_.id, one.position, one.message, to_wall(deadline, broker::time_left_at(now)));
       if (one.message->is_large()) referred_bytes += one.message->footprint_bytes();

@@ -12,7 +12,7 @@
 
 namespace warren::server {
 
-// Long turns need the fewest system calls, but other clients wait for their end (decision 47). One per shard.
+// Long turns need the fewest system calls, but other clients wait for their end (decision 1). One per shard.
 class ClientPacing {
  public:
   // A read or write of this size is bulk traffic.

@@ -26,7 +26,7 @@ class PollBackoff {
 };
 
 // Like context.run(). While events follow each other within `poll_time`, the thread polls instead of sleeping, because
-// waking it takes longer than a request (decision 47).
+// waking it takes longer than a request (decision 1).
 void run_event_loop(boost::asio::io_context& context, std::chrono::microseconds poll_time);
 
 // Like context.run(), for a thread that only serves clients and owns no queues or definitions. It is the last line of

@@ -1,4 +1,4 @@
-// Reads the cluster secret, and passes its changes to the parts that use it (decision 78).
+// Reads the cluster secret, and passes its changes to the parts that use it (decision 23).
 #include <fmt/core.h>
 
 #include <algorithm>

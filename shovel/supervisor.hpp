@@ -22,7 +22,7 @@ namespace warren::shovel {
 struct Conditions {
   bool is_serving = false;
   bool is_cut_off = false;          // a majority may run without this node, and take over its links
-  bool has_leader = false;          // there is a leader, so the catalog will soon show whether others took over
+  bool has_leader = false;          // the cluster has a leader, so reassigned links soon show in the catalog
   std::vector<NodeId> absent = {};  // nodes that are marked down, but may still run links
   Instant yields_within_ms = 0;     // the time within which such a node notices that it is cut off
   NodeId stopped_peer = {};         // the other node of a two-node cluster, if it stopped and no leader can commit that

@@ -1,7 +1,7 @@
 // URLs, queries and percent-encoding (RFC 3986), as people and clients really write them.
 //
 // A character that the RFC wants escaped, such as a space, '[', '|' or UTF-8, stands for itself. So does '#': no URL
-// here uses a fragment, and passwords may contain that character. Only url.cpp includes Boost.URL (decision 76).
+// here uses a fragment, and passwords may contain that character. Only url.cpp includes Boost.URL.
 #pragma once
 
 #include <cstdint>

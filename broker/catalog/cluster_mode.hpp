@@ -1,4 +1,4 @@
-// What a node may do while other nodes are absent (decision 84). docs/reference/degraded-operation.md describes the
+// What a node may do while other nodes are absent (decision 84). docs/guides/high-availability.md describes the
 // same table for operators.
 #pragma once
 

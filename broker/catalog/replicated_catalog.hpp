@@ -38,7 +38,7 @@ class ReplicatedCatalog {
 
   // Returns the follow-up for a command that apply() has just executed in part, or nullopt if the command is complete.
   // The caller proposes the follow-up. Commands that remove many objects or change the mirrors of many queues are split
-  // into parts (decision 55).
+  // into parts (docs/internals/flow-control.md).
   std::optional<Command> rest_of(const Command& command) const;
   // Returns the command that continues the reassignment at VhostDefinition::reassign_from, or nullopt if none is
   // pending or `vhost` is null.

@@ -9,7 +9,7 @@
 namespace warren::cluster {
 
 // When a node pauses, that is, stops serving its clients, during a netsplit. In a cluster of three or more nodes, no
-// mode lets a minority continue as a cluster of its own (decision 19).
+// mode lets a minority continue as a cluster of its own (docs/internals/two-node-split.md).
 // - automatic: a node never pauses. In a two-node cluster, a node continues alone (docs/internals/two-node-split.md).
 // - pause_minority: a node pauses unless it reaches more than half of the nodes.
 // - pause_if_all_down: a node pauses if it reaches none of the listed nodes.

@@ -1,4 +1,5 @@
-// Carries out `cluster_partition_handling`: reports partial netsplits, and pauses this node (decision 19).
+// Carries out `cluster_partition_handling`: reports partial netsplits, and pauses this node
+// (docs/internals/two-node-split.md).
 #pragma once
 
 #include <map>

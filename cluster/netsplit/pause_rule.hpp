@@ -1,4 +1,4 @@
-// Decides when a node stops serving its clients and when it resumes (decision 19).
+// Decides when a node stops serving its clients and when it resumes (docs/internals/two-node-split.md).
 #pragma once
 
 #include <vector>

@@ -1,5 +1,5 @@
 // Fields that describe RabbitMQ's runtime and storage. Warren has no such parts, but monitoring tools require the
-// fields, so they are 0 (docs/reference/differences.md).
+// fields, so they are 0 (docs/reference/limitations.md).
 #pragma once
 
 #include <string_view>

@@ -1,4 +1,4 @@
-// Problems of a cluster, and the commands that repair them (docs/guides/doctor.md).
+// Problems of a cluster, and the commands that repair them (docs/guides/monitoring.md).
 #pragma once
 
 #include <initializer_list>

@@ -25,7 +25,7 @@ namespace warren::manage {
 
 // Conditions that limit the node.
 struct NodeCondition {
-  std::string waits_for = {};    // what the broker is waiting for; empty if it runs or an operator stopped it
+  std::string waits_for = {};    // why the node is not serving yet; empty if it serves or was stopped
   std::string no_majority = {};  // describes the missing members; empty if the node reaches a majority
   std::vector<NodeId> unreachable = {};
   std::uint8_t alarms = 0;         // the cluster-wide alarms that block publishers: a set of broker::session::Alarm

@@ -1,4 +1,4 @@
-// Operations that diagnose a cluster (docs/guides/doctor.md).
+// Operations that diagnose a cluster (docs/guides/monitoring.md).
 #include <memory>
 #include <utility>
 

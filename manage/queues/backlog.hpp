@@ -1,5 +1,5 @@
-// Judges whether the consumers of a queue keep up (docs/guides/backlogs.md). Listings, metrics and doctor all show this
-// one judgement, so they cannot disagree.
+// Judges whether the consumers of a queue keep up (docs/guides/monitoring.md). Listings, metrics and doctor all show
+// this one judgement, so they cannot disagree.
 #pragma once
 
 #include <cstdint>

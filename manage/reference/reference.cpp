@@ -45,7 +45,7 @@ The HTTP API listens on port 15672 by default and uses Basic authentication. Nam
 - Routes that publish return status 503 during a memory or disk alarm. Imports also return 503 during a memory alarm.
 - The `x-unanswered-nodes` header lists the nodes that did not respond, whose rows are missing from the response.
 - Errors return a status of 400 or above, with the body `{"error": ..., "reason": ...}`.
-- Requests and responses match RabbitMQ 3.13, except for the [listed differences](differences.md).
+- Requests and responses match RabbitMQ 3.13, except for the [listed differences](limitations.md#http-api).
 - [openapi.json](openapi.json) describes the same routes and their field types in OpenAPI 3.1 format, for use with client generators.
 )";
 

@@ -85,7 +85,7 @@ class ControlPlane final : public ControlPort {
   // ---- changes of the catalog (catalog_changes.cpp) ----
 
   // Applies a command without writing it to the Raft log. Only for commands whose effects do not survive a restart, on
-  // a single-node cluster (decision 46).
+  // a single-node cluster (decision 18).
   void apply_unlogged(broker::CatalogProposal proposal);
   // Applies `items`, then further committed Raft entries until the step's work budget is spent.
   void apply_committed(std::vector<cluster::CommittedItem> items);

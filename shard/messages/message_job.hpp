@@ -1,4 +1,4 @@
-// Moves or purges the messages of one queue that match a filter, on the queue's owner (decision 50).
+// Moves or purges the messages of one queue that match a filter, on the queue's owner (docs/internals/queues.md).
 //
 // A message leaves its queue only after the destination has confirmed the copy. So a crash loses none, and repeats at
 // most the last batches. A copy that may be a repeat is flagged as redelivered.

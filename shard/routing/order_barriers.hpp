@@ -1,4 +1,4 @@
-// Keeps a shard's commands to a queue in order while the queue moves to another node (decision 26).
+// Keeps a shard's commands to a queue in order while the queue moves to another node (docs/internals/failover.md).
 //
 // A former owner forwards the commands that still reach it. So after a move from B to C, the commands of a shard on A
 // have two routes, and a later one could win the race:

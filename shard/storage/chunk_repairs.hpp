@@ -1,5 +1,5 @@
-// Repairs damaged chunks of one shard's queues and mirrors with messages from other replicas (decision 74). Damage
-// found at startup is handled by recovery instead (docs/internals/recovery.md).
+// Repairs damaged chunks of one shard's queues and mirrors with messages from other replicas
+// (docs/internals/recovery.md). Damage found at startup is handled by recovery instead.
 #pragma once
 
 #include <cstdint>

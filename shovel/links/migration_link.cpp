@@ -1,5 +1,5 @@
 // A part of a migration: visits its queues in turn, and moves the messages of each to the queue of the same name
-// (decision 68).
+// (decision 67).
 #include <algorithm>
 #include <map>
 #include <set>

@@ -18,7 +18,7 @@ from tests.support.waiting import wait_for
 RULES_FILE = ROOT / "etc/helm/warren/alerts.yaml"
 CASES_FILE = ROOT / "tests/clients/alert_cases.yaml"
 RULES = [rule for group in yaml.safe_load(RULES_FILE.read_text())["groups"] for rule in group["rules"]]
-GUIDE = (ROOT / "docs/guides/alerts.md").read_text()
+GUIDE = (ROOT / "docs/guides/monitoring.md").read_text()
 QUORUM = {"x-queue-type": "quorum"}
 LATER_THAN_ALL_RULES = 61  # minutes
 
@@ -80,7 +80,8 @@ def test_guide_names_every_critical_finding_of_doctor():
     sources = "".join(path.read_text() for path in ROOT.glob("manage/*/*_rules.cpp"))
     critical = set(re.findall(r'"(\w+)",\s+Severity::critical', sources))
     assert "node_down" in critical
-    assert critical - set(re.findall(r"`(\w+)`", GUIDE)) == set()
+    section = GUIDE.partition("## Critical alerts")[2].partition("## Queue backlogs")[0]
+    assert critical - set(re.findall(r"`(\w+)`", section)) == set()
 
 
 def test_real_node_exports_every_metric_and_label_of_the_rules(cluster):

@@ -13,6 +13,7 @@ UNSHARE = ["unshare", "--map-root-user", "--net", "--uts", "--mount", "--pid", "
 WITHIN = 300  # seconds
 # What only one page needs.
 FILES = {"docs/guides/celery.md": "/usr/lib/python3/dist-packages/celery", "docs/guides/haproxy.md": "/usr/sbin/haproxy"}
+FILES["docs/guides/definitions.md"] = "/usr/bin/ansible-playbook"
 
 
 def follow(*pages):

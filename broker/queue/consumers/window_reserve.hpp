@@ -1,4 +1,5 @@
-// Enlarges the flow-control windows of a shard's consumers whose deliveries wait for another node (decision 9).
+// Enlarges the flow-control windows of a shard's consumers whose deliveries wait for another node
+// (docs/internals/flow-control.md).
 #pragma once
 
 #include <memory>

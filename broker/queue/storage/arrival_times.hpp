@@ -1,7 +1,7 @@
 // The arrival times of a queue's messages, to the second, so that operators can see how long the oldest one has waited.
 //
 // A timestamp in each message would make a backlog larger and change every format. Positions grow with time, so one
-// *mark* (position and time) for each second with a publish carries the same information (decision 80).
+// *mark* (position and time) for each second with a publish carries the same information (docs/internals/storage.md).
 #pragma once
 
 #include <cstddef>
@@ -46,7 +46,7 @@ class ArrivalTimes {
   std::optional<WallSeconds> time_of(Position position) const;
 
   // Encodes the marks with times relative to `origin_s`. For a peer, `origin_s` is the current wall clock of the node
-  // that encodes or merges, because the clocks of two nodes may differ (decision 37). On disk it is zero.
+  // that encodes or merges, because the clocks of two nodes may differ (docs/internals/storage.md). On disk it is zero.
   void encode(ByteBuffer& out, WallSeconds origin_s = 0) const;
   static void encode(ByteBuffer& out, Mark mark, WallSeconds origin_s = 0);
   // Decodes marks and adds them. Returns false if the bytes are invalid; marks decoded before the error are kept.

@@ -36,7 +36,7 @@ struct MethodContext {
   }
 
   // For a method that finds its result already in the catalog: waits until the other shards have that catalog too
-  // (decision 8). Returns true if the channel now waits for ProposalReply.
+  // (decision 18). Returns true if the channel now waits for ProposalReply.
   bool awaits_other_shards() {
     if (channel.catalog_reply != ProposalOutcome::none) return false;
     if (!step.shared_revision || *step.shared_revision == step.catalog.revision()) return false;

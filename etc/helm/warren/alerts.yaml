@@ -1,4 +1,4 @@
-# Prometheus alerting rules. docs/guides/alerts.md lists the `warrenctl doctor` findings that correspond to each alert. The rules
+# Prometheus alerting rules. docs/guides/monitoring.md lists the `warrenctl doctor` findings that correspond to each alert. The rules
 # expect a job named "warren" that scrapes /metrics on every node. The Helm chart substitutes its own job name.
 groups:
   - name: warren-critical

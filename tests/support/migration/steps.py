@@ -23,6 +23,8 @@ COPY = """#!/bin/bash
 # scp root@old1:FILE... DIRECTORY
 for file in "${{@:1:$#-1}}"; do cp "{directory}/${{file##*/}}" "${{!#}}"; done
 """
+# Stands in for the systemd service, with the files that the guide installs for it.
+START = "warren --config rabbitmq.conf --cluster-secret-file .erlang.cookie"
 LONG = 120  # seconds
 
 
@@ -64,7 +66,7 @@ class Machines:
         """Starts a command line on a machine. It ends with the test at the latest."""
         directory = self.cluster.directory / host
         environment = {**os.environ, "PATH": self.path, "HOME": str(directory), "WARREN_RUN_DIR": str(directory / "run")}
-        words = self.hosts.command(host, "bash", "-c", command.removesuffix("&"))
+        words = self.hosts.command(host, "bash", "-c", command)
         with open(directory / "log", "ab") as log:
             process = subprocess.Popen(
                 words, env=environment, cwd=directory, text=True, start_new_session=True, stderr=log, stdout=stdout or log
@@ -108,11 +110,9 @@ def kill(process):
 
 
 def commands():
-    """Returns the command lines of the section."""
-    section = re.search(
-        r"# Moving from RabbitMQ\n.*?```sh\n(.*?)```", (ROOT / "docs/guides/migration.md").read_text(), re.DOTALL
-    )
-    return [line for line in section[1].splitlines() if not line.startswith("#")]
+    """Returns the guide's commands that copy the configuration, and that check, start and finish the migration."""
+    guide = (ROOT / "docs/guides/migration.md").read_text()
+    return re.findall(r"^(?:scp|warrenctl migrate --from) .*", guide, re.MULTILINE)
 
 
 def start_old_cluster(cluster, hosts, kind, names):
@@ -144,13 +144,13 @@ def move_back(machines, old, command):
 
 
 def migrate(cluster, kind, old_names):
-    _, copy, start, check, move, finish = commands()
+    copy, check, move, finish = commands()
     hosts = Hosts(cluster, (*old_names, *NEW))
     old = start_old_cluster(cluster, hosts, kind, old_names)
     machines = Machines(cluster, hosts, old[0])
     for host in NEW:
         machines.run(host, copy)
-    running = [machines.start(host, start) for host in NEW]
+    running = [machines.start(host, START) for host in NEW]
     wait_for(lambda: machines.start("new1", "warrenctl ping").wait() == 0, LONG, "new1 runs")
     machines.run("new1", "warrenctl await_online_nodes 3")
     holder = fill_inputs(old[0])
@@ -164,7 +164,7 @@ def migrate(cluster, kind, old_names):
         kill(process)
     machines.await_moving()
     clients.move_consumer(machines.connect)
-    machines.start("new1", start)
+    machines.start("new1", START)
     machines.run("new2", "warrenctl await_online_nodes 3")
     wait_for(
         lambda: "served first" in machines.status().get("capped", {}).get("reason", ""),

@@ -1,5 +1,5 @@
 // The mix `everyday`: the cluster shapes and events of tests/differential/everyday, with the promises of
-// docs/reference/degraded-operation.md. Every absence is shorter than the wait limit, or leaves a pair's survivor. So
+// docs/guides/high-availability.md. Every absence is shorter than the wait limit, or leaves a pair's survivor. So
 // no client may lose its channel, or get a nack unless its queue was deleted, and every other message must arrive.
 #pragma once
 

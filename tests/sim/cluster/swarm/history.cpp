@@ -44,7 +44,7 @@ Rules History::rules_of(const QueueHistory& queue) const {
   Rules rules;
   const amqp::Value* overflow = declared.arguments.find("x-overflow");
   // With reject-publish-dlx a quorum queue drops its head. A classic one accepts dead letters and delayed messages, and
-  // dead-letters those that do not fit (decision 40).
+  // dead-letters those that do not fit (docs/internals/dead-letters.md).
   bool may_drop_head = !is_word(overflow, "reject-publish");
   for (const QueueType type : types) {
     for (const auto& [name, value] : declared.arguments.entries) add_rule(name.substr(2), value, type, rules);
