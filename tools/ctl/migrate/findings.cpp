@@ -232,11 +232,10 @@ void examine_cluster_defaults(const Survey& survey, Findings& findings) {
   if (survey.nodes.size() < 2) return;
   findings.push_back({"Replicated queues fail over when a node is unresponsive for 0.6 s, not after net_ticktime",
                       "Raise cluster_down_after if your nodes or your network can pause for that long."});
-  findings.push_back({survey.nodes.size() == 2
-                          ? "In a network partition both nodes continue, and they rejoin automatically"
-                          : "In a network partition only the majority fails over, and nodes rejoin automatically",
-                      "The cluster_partition_handling modes ignore and autoheal behave like this too. pause_minority "
-                      "works as before."});
+  findings.push_back(
+      {survey.nodes.size() == 2 ? "In a network partition both nodes continue, and they rejoin automatically"
+                                : "In a network partition only the majority fails over, and nodes rejoin automatically",
+       "The modes ignore and autoheal behave like this too. pause_minority pauses a node only after about a minute."});
   findings.push_back({"forget_cluster_node and other commands refuse to destroy messages",
                       "Add --accept-loss to scripts that are meant to do that."});
 }
