@@ -236,6 +236,8 @@ void examine_cluster_defaults(const Survey& survey, Findings& findings) {
       {survey.nodes.size() == 2 ? "In a network partition both nodes continue, and they rejoin automatically"
                                 : "In a network partition only the majority fails over, and nodes rejoin automatically",
        "The modes ignore and autoheal behave like this too. pause_minority pauses a node only after about a minute."});
+  findings.push_back(
+      {"Traffic between nodes is encrypted", "To save CPU time on a trusted network, set cluster.encryption = false."});
   findings.push_back({"forget_cluster_node and other commands refuse to destroy messages",
                       "Add --accept-loss to scripts that are meant to do that."});
 }
@@ -249,7 +251,16 @@ void examine_queue_defaults(const Survey& survey, Findings& findings) {
                !policy.contains("ha-promote-on-failure");
       },
       {"After a failure, a mirror that is not synchronized is not promoted",
-       "Set ha-sync-mode to automatic. To prefer availability to messages, set ha-promote-on-failure to always."},
+       "Keep the mirrors in sync. To prefer availability to messages, set ha-promote-on-failure to always."},
+      findings);
+  find_objects(
+      survey.queues,
+      [](const JsonMap& one) {
+        return flag_of(one, "durable") && has_setting(one, "dead-letter-exchange") &&
+               !has_setting(one, "dead-letter-strategy");
+      },
+      {"Persistent dead letters wait for a full or unavailable target instead of being dropped, and can fill the disk",
+       "Alert on rabbitmq_queue_dead_letters, or set dead-letter-strategy to at-most-once."},
       findings);
   find_objects(
       survey.queues, [](const JsonMap& one) { return has_setting(one, "queue-mode"); },
@@ -319,7 +330,7 @@ Findings changed_defaults_of(const Survey& survey) {
   examine_queue_defaults(survey, findings);
   examine_access_defaults(survey.definitions, findings);
   if (survey.version() < "4")
-    findings.push_back({"The memory watermark is 0.6 of the host's memory, not 0.4",
+    findings.push_back({"The default memory watermark is 0.6 of the host's memory, not 0.4",
                         "Set vm_memory_high_watermark.relative if other programs share the host."});
   if (!listeners_of(survey.overview, "http/prometheus", {}).empty())
     findings.push_back({"Metrics are served only to localhost until they are configured",

@@ -68,10 +68,11 @@ TEST_CASE_FIXTURE(PlanFixture, "only the changed defaults that affect the source
       "topic_permissions":[{"exchange":"x"}]})");
   rabbit.queues = read_json(R"([{"name":"m","vhost":"/","effective_policy_definition":{"ha-mode":"all"}},
       {"name":"chosen","vhost":"/","effective_policy_definition":{"ha-mode":"all","ha-promote-on-failure":"always"}},
+      {"name":"work","vhost":"/","durable":true,"arguments":{"x-dead-letter-exchange":""}},
       {"name":"lazy","vhost":"/","arguments":{"x-queue-mode":"lazy"}}])")
                       ->as_array();
   for (const char* text : {"0.6 s", "both nodes continue", "refuse to destroy", "promoted: 'm' in '/'", "disk: 'lazy'",
-                           "passive declaration", "Topic permissions", "Metrics"})
+                           "encrypted", "fill the disk: 'work'", "passive declaration", "Topic permissions", "Metrics"})
     CHECK_MESSAGE(names(text), text);
   CHECK_FALSE(names("chosen"));
 
