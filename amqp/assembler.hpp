@@ -11,7 +11,7 @@
 
 namespace warren::amqp {
 
-// A decoded content header. The properties are raw: flags and values, not checked yet.
+// A decoded content header. `properties` contains the encoded property flags and values, not validated yet.
 struct ContentHeader {
   std::uint64_t body_bytes = 0;
   std::string_view properties = {};
@@ -34,7 +34,7 @@ class ContentAssembler {
   // Whether the next frame must be a method.
   bool idle() const { return state_ == State::idle; }
 
-  // Call for every method frame. `complete`: the caller may process it.
+  // Checks that a method frame may come now. Call it for every method frame; Step::complete lets the caller process it.
   Step method() { return idle() ? Step::complete : fail(fail_unexpected()); }
 
   // Starts expecting the content that follows `method`. Requires: idle().
@@ -43,8 +43,8 @@ class ContentAssembler {
     state_ = State::header;
   }
 
-  // Call for every header frame. Sets `out` unless it returns error. `complete`: the body is empty. Requires: at least
-  // kContentHeadBytes of payload, as checked by is_well_placed().
+  // Checks and decodes a content header frame; call it for each one. Sets `out` unless it returns Step::error. Returns
+  // Step::complete if the body is empty. Requires: at least kContentHeadBytes of payload (is_well_placed()).
   Step header(std::string_view payload, ContentHeader& out) {
     if (state_ != State::header) [[unlikely]]
       return fail(fail_unexpected());
@@ -64,8 +64,8 @@ class ContentAssembler {
     return body_bytes == 0 ? Step::complete : Step::more;
   }
 
-  // Call for every part of a body frame. Unless it returns error, the bytes belong to the content. The content is
-  // complete only with the last part of a frame, after its end octet has arrived.
+  // Counts a part of a body frame; call it for each part. Unless it returns Step::error, the bytes belong to the
+  // message. The content is complete only with the `last` part of a frame, after the frame's end octet has arrived.
   Step body(std::string_view part, bool last) {
     if (state_ != State::body) [[unlikely]]
       return fail(fail_unexpected());
@@ -77,7 +77,7 @@ class ContentAssembler {
     return Step::complete;
   }
 
-  // The reply for the last step that returned error.
+  // Returns the protocol error with which to close the connection after a call has returned Step::error.
   ProtocolError error() const;
 
  private:
@@ -106,7 +106,7 @@ class ContentAssembler {
   Fault fault_ = Fault::none;
   MethodId method_ = {};
   std::uint32_t missing_bytes_ = 0;
-  std::uint64_t fault_detail_ = 0;  // the unexpected class or size
+  std::uint64_t fault_detail_ = 0;  // the unexpected class id or body size, for the error text
 };
 
 }  // namespace warren::amqp

@@ -19,7 +19,7 @@ inline MethodId method_id(std::string_view payload) {
   return {load_big<std::uint16_t>(payload.data()), load_big<std::uint16_t>(payload.data() + 2)};
 }
 
-// Returns the bytes after class and method. Requires: at least kMethodHeadBytes.
+// Returns the encoded arguments, which follow the class and method ids. Requires: at least kMethodHeadBytes.
 inline std::string_view method_arguments(std::string_view payload) { return payload.substr(kMethodHeadBytes); }
 
 // Decodes the arguments of a method, which must fill `arguments` exactly. Strings in `out` are views into `arguments`.
@@ -31,7 +31,7 @@ inline DecodeStatus decode(std::string_view arguments, M& out) {
   return reader.finish();
 }
 
-// Returns the size of class, method and arguments. Aborts when a short string is longer than 255 bytes.
+// Returns the encoded size of the method's ids and arguments. Aborts if a short string is longer than 255 bytes.
 template <class M>
 inline std::size_t encoded_size(const M& method) {
   FieldSizer sizer;
@@ -39,7 +39,8 @@ inline std::size_t encoded_size(const M& method) {
   return kMethodHeadBytes + sizer.size();
 }
 
-// Writes class, method and arguments. Returns the end. Requires: room for encoded_size() bytes at `to`.
+// Encodes the method's ids and arguments at `to`, and returns a pointer past them. Requires: room for encoded_size()
+// bytes.
 template <class M>
 inline char* write_method(const M& method, char* to) {
   store_big<std::uint32_t>(to, M::id.packed());
@@ -48,7 +49,7 @@ inline char* write_method(const M& method, char* to) {
   return writer.end();
 }
 
-// Appends class, method and arguments.
+// Appends the method's class id, method id and arguments, without a frame around them.
 template <class M>
 inline void encode(const M& method, ByteBuffer& out) {
   write_method(method, out.extend(encoded_size(method)));
@@ -64,11 +65,11 @@ inline void append_method_frame(ByteBuffer& out, ChannelNumber channel, const M&
 }
 void append_method_frame(ByteBuffer& out, ChannelNumber channel, const Method& method);
 
-// Decodes any method, class and method id included. Unless ok, `out` is unspecified; for every status but
-// unknown_method it holds the right method type.
+// Decodes a method frame's payload, which starts with the class and method ids. After an error, the fields of `out` are
+// unspecified, but it holds the right method type unless the status is unknown_method.
 DecodeStatus decode_method(std::string_view payload, Method& out);
 
-// Appends class, method and arguments.
+// Appends the method's class id, method id and arguments, without a frame around them.
 void encode(const Method& method, ByteBuffer& out);
 
 MethodId method_id(const Method& method);

@@ -28,16 +28,16 @@ class FrameReader {
     payload_max_ = frame_max == 0 ? std::numeric_limits<std::uint32_t>::max() : frame_max;
   }
 
-  // Sets the next piece of input, which the caller keeps alive. Requires: next() has returned wait since the last
+  // Sets the next piece of input, which the caller keeps alive. Requires: next() has returned need_input since the last
   // piece. After an error, input is ignored.
   void feed(std::string_view input) {
     at_ = input.data();
     end_ = input.data() + input.size();
   }
 
-  // Returns the next frame or part of a body frame in `out`. The payload is valid until the next call of next(), and no
-  // longer than the input. `error` is final.
-  // The last part of a body frame has `last` set. It is empty when the end octet arrived separately.
+  // Reads the next frame, or the next part of a body frame, into `out`. The payload is valid until the next call, and
+  // only while the input is alive. The reader does not recover from ReadStatus::error. The last part of a body frame
+  // sets Frame::last, and is empty if the end octet arrived separately.
   ReadStatus next(Frame& out) {
     if (state_ == State::between_frames) [[likely]] {
       const std::size_t have = static_cast<std::size_t>(end_ - at_);
@@ -73,11 +73,12 @@ class FrameReader {
   // feeds them again later. Requires: next() has just returned that frame, whole.
   void take_unprocessed(const Frame& frame, ByteBuffer& to);
 
-  // Payload bytes of the current body frame that have not arrived, and its channel; 0 outside of a body frame.
+  // Return the number of payload bytes that the current body frame still lacks (0 outside a body frame), and that
+  // frame's channel.
   std::size_t missing_body_bytes() const { return state_ == State::in_body ? body_left_ : 0; }
   ChannelNumber body_channel() const { return body_channel_; }
 
-  // Buffered bytes of a partial frame.
+  // Returns the number of bytes that are buffered for an incomplete frame.
   std::size_t buffered_bytes() const { return buffer_.size(); }
 
  private:
@@ -113,7 +114,7 @@ class FrameReader {
   std::size_t body_start_bytes_ = 0;
   std::array<char, kErrorOctets> body_start_ = {};  // start of the current body frame, for error texts
 
-  std::size_t frame_bytes_ = 0;  // size of the frame that is buffered in part
+  std::size_t frame_bytes_ = 0;  // the total size of the partly buffered frame
   ByteBuffer buffer_;
   std::string error_;
 };

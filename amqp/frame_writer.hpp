@@ -16,7 +16,7 @@ namespace warren::amqp {
 // framing.
 inline constexpr std::string_view kProtocolHeader{"AMQP\x00\x00\x09\x01", 8};
 inline constexpr std::string_view kProtocolHeader09{"AMQP\x01\x01\x00\x09", 8};
-// AMQP 1.0 with SASL.
+// The protocol header of AMQP 1.0 with SASL.
 inline constexpr std::string_view kProtocolHeader10Sasl{"AMQP\x03\x01\x00\x00", 8};
 inline constexpr std::size_t kProtocolHeaderBytes = 8;
 
@@ -24,7 +24,7 @@ inline constexpr std::string_view kHeartbeatFrame{"\x08\x00\x00\x00\x00\x00\x00\
 
 inline void append_heartbeat(ByteBuffer& out) { out.append(kHeartbeatFrame); }
 
-// Writes a whole content header frame. Returns the end. Requires: enough room at `to`.
+// Writes a whole content header frame, and returns a pointer past it. Requires: enough room at `to`.
 inline char* write_content_header_frame(char* to, ChannelNumber channel, std::uint64_t body_bytes,
                                         std::string_view raw_properties) {
   const std::size_t size = kContentHeadBytes + raw_properties.size();

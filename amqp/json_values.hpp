@@ -7,7 +7,7 @@
 
 namespace warren {
 
-// Whole numbers become 64-bit integers, other numbers doubles.
+// Converts a JSON value to an AMQP field value. Whole numbers become 64-bit integers, and other numbers doubles.
 amqp::Value amqp_value(const JsonValue& value);
 amqp::Table amqp_table(const JsonMap& map);
 

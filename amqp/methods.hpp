@@ -14,7 +14,8 @@
 
 namespace warren::amqp {
 
-// Codec, printer and round-trip test iterate over this list. A new method needs only a line here.
+// Any AMQP method. The codec, the printer and the round-trip test iterate over this list, so a new method needs only an
+// entry here.
 using Method =
     std::variant<ConnectionStart, ConnectionStartOk, ConnectionSecure, ConnectionSecureOk, ConnectionTune,
                  ConnectionTuneOk, ConnectionOpen, ConnectionOpenOk, ConnectionClose, ConnectionCloseOk,

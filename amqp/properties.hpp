@@ -12,7 +12,8 @@
 
 namespace warren::amqp {
 
-// Flag bits. The values follow the flags, from the highest bit down.
+// The flag bit of each message property. In a content header, the property values follow the flags, in order from the
+// highest bit down.
 enum class Property : std::uint16_t {
   content_type = 1u << 15,
   content_encoding = 1u << 14,
@@ -30,11 +31,11 @@ enum class Property : std::uint16_t {
   cluster_id = 1u << 2,
 };
 
-// Bits 1 and 0 have no meaning and are cleared on output.
+// The two lowest property flags, which have no meaning and are cleared on output.
 inline constexpr std::uint16_t kReservedPropertyBits = 3;
 // The delivery mode of a persistent message; any other means transient.
 inline constexpr std::uint8_t kPersistent = 2;
-// Raw properties of a message that has none.
+// The encoded properties of a message without any properties.
 inline constexpr std::string_view kNoProperties{"\0\0", 2};
 
 // Decoded properties as views into the raw bytes. Absent fields are empty or zero; has() distinguishes absent from
@@ -46,7 +47,7 @@ struct PropertiesView {
   std::uint64_t timestamp = 0;
   std::string_view content_type = {};
   std::string_view content_encoding = {};
-  std::string_view headers = {};  // body of the table, without its length
+  std::string_view headers = {};  // the encoded headers table, without its length prefix
   std::string_view correlation_id = {};
   std::string_view reply_to = {};
   std::string_view expiration = {};
@@ -60,7 +61,7 @@ struct PropertiesView {
   bool persistent() const { return delivery_mode == kPersistent; }
 };
 
-// The slow path of scan_properties().
+// Decodes and validates any combination of properties. This is the slow path of scan_properties().
 bool scan_all_properties(std::string_view raw, PropertiesView& out);
 
 // Decodes and validates raw properties (flags and values), the headers table included. Does not allocate. Returns false
@@ -105,8 +106,8 @@ Result<Properties, DecodeError> decode_properties(std::string_view raw);
 // Appends flags and values, with reserved bits cleared. Requires: strings of at most 255 bytes, encodable headers.
 void encode_properties(const Properties& properties, ByteBuffer& out);
 
-// Appends the raw properties with an integer header, which replaces all headers of that name. Decodes no value.
-// Requires: valid properties, a name of at most 255 bytes.
+// Appends a copy of the encoded properties `raw` to `out`, with the header `name` set to the integer `value`. That
+// replaces all headers of this name. Decodes no value. Requires: valid properties, a name of at most 255 bytes.
 void copy_with_header(std::string_view raw, std::string_view name, std::int64_t value, ByteBuffer& out);
 
 }  // namespace warren::amqp

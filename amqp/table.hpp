@@ -35,7 +35,8 @@ struct Table {
   void sort_and_dedupe();
 };
 
-// Each wire tag has its own type, so that a value is encoded with the tag it was decoded from.
+// The field value types that have no C++ equivalent follow. Each wire tag gets its own type, so that a value is encoded
+// with the tag from which it was decoded.
 struct Void {
   friend bool operator==(Void, Void) = default;
 };
@@ -58,7 +59,7 @@ struct Timestamp {
 };
 
 struct Value {
-  // In the order of the tags in wire/value_tags.hpp.
+  // The types of field values, in the order of their tags in wire/value_tags.hpp.
   using Variant =
       std::variant<Void, bool, std::int8_t, std::uint8_t, std::int16_t, std::uint16_t, std::int32_t, std::uint32_t,
                    std::int64_t, float, double, Decimal, LongStr, ByteArray, Timestamp, Array, Table>;
@@ -73,7 +74,7 @@ struct Value {
   Value& operator=(Value&& other) noexcept;
   ~Value();
 
-  // Accepts exactly the alternatives, so that no integer changes its width.
+  // Constructs a number or boolean of exactly the argument's type, so that no integer changes its width.
   template <class T>
   requires(std::is_same_v<T, bool> || std::is_arithmetic_v<T>) Value(T number)
       : data(std::in_place_type<T>, number) {}  // NOLINT(google-explicit-constructor)
@@ -131,7 +132,7 @@ std::optional<Value> find_in_table(std::string_view body, std::string_view name)
 // Like find_in_table(), but returns a view of a long string. Also returns nullopt if the value has another type.
 std::optional<std::string_view> find_text_in_table(std::string_view body, std::string_view name);
 
-// Appends the entries in the body of a table, except those of that name. Requires: a valid table.
+// Appends all entries of the encoded table `body` to `out`, except those called `name`. Requires: a valid table.
 void copy_entries_except(std::string_view body, std::string_view name, ByteBuffer& out);
 
 // Returns whether decode_table() would succeed. Does not allocate.
@@ -141,17 +142,17 @@ bool validate_table(std::string_view body, int depth = 0);
 // than 4 GiB.
 bool is_encodable(const Table& table);
 
-// The type tag and the length that precede the bytes of a long string.
+// The size of the type tag and the length that precede the bytes of a long string.
 inline constexpr std::size_t kLongStrOverheadBytes = 5;
 
-// Returns the bytes that encode_table() would append.
+// Returns the number of bytes that encode_table() would append.
 std::size_t encoded_size(const Table& table);
 
-// Appends the table with its u32 length. Requires: encodable.
+// Appends the encoded table, preceded by its u32 length. Requires: is_encodable(table).
 void encode_table(const Table& table, ByteBuffer& out);
 
-// Writes the table with its u32 length. Returns the end. Requires: encodable, and room for encoded_size() bytes at
-// `to`.
+// Writes the encoded table, preceded by its u32 length, and returns a pointer past it. Requires: is_encodable(table),
+// and room for encoded_size() bytes at `to`.
 char* write_table(const Table& table, char* to);
 
 // RabbitMQ's internal type name, which its error texts contain: "signedint", "longstr".

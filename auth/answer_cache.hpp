@@ -17,7 +17,8 @@ struct CacheRules {
   bool keeps_refusals = false;
 };
 
-// Backend failures are never cached. Above kBytesMax, the oldest answers are evicted. Requires: `now` never decreases.
+// Caches the replies of auth backends, except failures. Above kBytesMax, the oldest replies are evicted. Requires:
+// `now` never decreases.
 class AnswerCache {
  public:
   static constexpr std::size_t kBytesMax = 8 << 20;
@@ -39,7 +40,7 @@ class AnswerCache {
 
   CacheRules rules_;
   std::map<RequestKey, access::BackendReplyPtr> replies_;
-  std::deque<Age> ages_;   // one per reply, oldest first
+  std::deque<Age> ages_;   // one entry for each cached reply, oldest first
   std::size_t bytes_ = 0;  // the total size of the entries in `ages_`
 };
 

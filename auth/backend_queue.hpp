@@ -18,13 +18,14 @@ namespace warren::auth {
 
 // The sender of a request.
 struct Asker {
-  std::function<void(access::BackendReplyPtr)> on_reply;  // must not call the queue
+  std::function<void(access::BackendReplyPtr)> on_reply;  // receives the reply; must not call the BackendQueue
   std::function<bool()> has_left = nullptr;  // returns true if the sender no longer needs a reply; may be null
 };
 
-// Identical requests are merged into one job. Jobs are scheduled round-robin by source: the client address for logins,
-// and the user for other requests. One source gets at most half of the running jobs, so a source whose requests hang
-// does not delay the others. Requires: `now` never decreases, and each started job is finished within the timeout.
+// Schedules the requests for one auth backend. Identical requests are merged into one job. Jobs are scheduled
+// round-robin by source: the client address for logins, and the user for other requests. One source gets at most half
+// of the running jobs, so a source whose requests hang does not delay the others. Requires: `now` never decreases, and
+// each started job is finished within the timeout.
 class BackendQueue {
  public:
   static constexpr std::size_t kWaitingBytesMax = 16 << 20;
@@ -41,7 +42,7 @@ class BackendQueue {
     const RequestKey key;
     const access::BackendRequest request;
     const Instant asked_at;
-    std::vector<Asker> askers = {};  // empty once the job has ended
+    std::vector<Asker> askers = {};  // the senders that wait for the reply; empty once the job has ended
     bool is_overdue = false;
   };
   using JobPtr = std::shared_ptr<Job>;
@@ -78,7 +79,8 @@ class BackendQueue {
   std::map<RequestKey, Job*> joinable_;  // the newest unfinished job for each key
   std::deque<Patience> patient_;         // logins that are not overdue yet, the oldest first
   std::size_t running_ = 0;
-  std::map<std::string, std::size_t> running_by_source_;  // the counts add up to `running_`; no count is zero
+  // Running jobs per source; the counts add up to `running_` and are never zero.
+  std::map<std::string, std::size_t> running_by_source_;
   std::uint64_t dropped_ = 0;
 };
 

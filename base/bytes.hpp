@@ -32,7 +32,8 @@ inline void store_big(char* to, Number number) {
 
 static_assert(std::endian::native == std::endian::little, "load_big and store_big swap bytes");
 
-// Copies bytes and returns their end. Most names, properties and small bodies need two moves and no call.
+// Copies bytes to `to`, and returns a pointer past the copy. Up to 32 bytes are copied without a function call, which
+// covers most names, properties and small bodies.
 inline char* write_bytes(char* to, std::string_view bytes) {
   const char* const from = bytes.data();
   const std::size_t size = bytes.size();

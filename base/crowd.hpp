@@ -32,8 +32,8 @@ class Crowd {
   static Rank rank_of(const Connections& connections) { return {-std::ssize(connections), *connections.begin()}; }
 
   std::map<std::uint64_t, std::string> addresses_;
-  std::map<std::string, Connections> by_address_;  // no entry is empty
-  std::set<Rank> ranks_;                           // one for each address
+  std::map<std::string, Connections> by_address_;  // the connections from each address; no set is empty
+  std::set<Rank> ranks_;                           // the rank of each address, in order of eviction
 };
 
 }  // namespace warren

@@ -16,7 +16,8 @@ namespace warren {
 // Returns the exception's message, shortened and with control characters replaced, because it may quote a client.
 std::string describe_exception(const std::exception& exception);
 
-// Returns the error for the log. `connection` names what was closed, such as "HTTP connection from 192.0.2.1".
+// Returns the log line for a connection that was closed after an exception. `connection` names it, for example "HTTP
+// connection from 192.0.2.1".
 LogLine closed_after_exception(std::string_view connection, std::string_view description);
 
 // Calls work(). If that throws, calls on_exception(description), which must end the connection and log the description.

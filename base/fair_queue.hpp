@@ -12,8 +12,9 @@
 
 namespace warren {
 
-// Each item has a weight, such as its size in bytes. When the total weight exceeds the limit, the newest item of the
-// heaviest source is dropped, so a source that floods the queue harms only itself.
+// A queue that serves its sources round-robin. Each item has a weight, such as its size in bytes. When the total weight
+// exceeds the limit, the newest item of the heaviest source is dropped, so a source that floods the queue harms only
+// itself.
 template <class Item>
 class FairQueue {
  public:
@@ -37,7 +38,7 @@ class FairQueue {
     return dropped;
   }
 
-  // Returns the oldest item of the next source. Requires: size() > 0.
+  // Removes and returns the oldest item of the source whose turn is next. Requires: size() > 0.
   Item pop() {
     return *pop_if([](const std::string&) { return true; });
   }
@@ -80,9 +81,9 @@ class FairQueue {
   }
 
   const std::size_t weight_max_;
-  Lines lines_;  // by source; no line is empty
+  Lines lines_;  // the waiting items of each source; no entry is empty
   std::string last_source_;
-  std::size_t weight_ = 0;  // total weight of all lines
+  std::size_t weight_ = 0;  // the total weight of all waiting items
   std::size_t size_ = 0;
 };
 

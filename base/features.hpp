@@ -10,14 +10,14 @@
 
 namespace warren {
 
-// A feature level. Zero only in a catalog that has no members yet.
+// A number that identifies which features a version or a cluster supports. Zero only in a catalog without members.
 using FeatureLevel = std::uint16_t;
-// The level of the first version. It never changes.
+// The feature level of Warren's first version. It never changes.
 inline constexpr FeatureLevel kFirstFeatureLevel = 1;
 // The lowest feature level of a peer that this version works with, which is the level of the previous release. The
 // committed level can still be lower, because it rises only when every member has started.
 inline constexpr FeatureLevel kOldestPeerLevel = 3;
-// The level of this version. Code takes it from NodeIdentity, so that tests can run nodes of different levels.
+// The feature level of this version. Code reads it from NodeIdentity, so that tests can run nodes of different levels.
 inline constexpr FeatureLevel kFeatureLevel = 4;
 
 struct Feature {
@@ -71,7 +71,7 @@ inline constexpr Feature kImportedPartitions = {
 inline constexpr Feature kFullPolicySearch = {"full_policy_search", 4,
                                               "a queue gets its policy however many other policies come first"};
 
-// Without this feature, queues do not record that their type came from a default.
+// Without this feature, queues do not record that their type came from default_queue_type.
 inline constexpr Feature kDefaultTypeMarks = {
     "default_type_marks", 4, "a queue that is a quorum queue by default keeps what a classic queue would keep"};
 
@@ -79,7 +79,8 @@ inline constexpr Feature kDefaultTypeMarks = {
 //
 // Delete these switches, and the code for their absence, when kOldestPeerLevel reaches their level.
 
-// Without this feature, no generation is marked as used, so the winner of a split brain is chosen as in version 0.6.0.
+// Without this feature, nodes do not record which side of a split brain clients have used, so the winner is
+// chosen as in version 0.6.0.
 inline constexpr Feature kUsedSideWins = {"used_side_wins", 4,
                                           "after a split brain, a side that clients have used wins over an idle one"};
 
@@ -89,8 +90,8 @@ inline constexpr Feature kWholeReplicas = {
     "whole_replicas", 4,
     "after a split brain, every durable queue that the winner lacks is declared again for the loser's messages"};
 
-// Without this feature, moved messages travel as migrated ones, which a queue with drop-head refuses behind newer
-// messages.
+// Without this feature, moved messages are sent like migrated messages, which a target queue with drop-head overflow
+// refuses if it already contains newer messages.
 inline constexpr Feature kGuardedMoves = {
     "guarded_moves", 4, "move_messages and redrive fill a queue with a length limit up to that limit"};
 

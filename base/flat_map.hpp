@@ -13,8 +13,8 @@
 
 namespace warren {
 
-// Fibonacci hashing (Knuth, TAOCP 6.4). Keys are mostly consecutive numbers. Unhashed they would fill consecutive
-// slots, and an erase would scan the whole run.
+// Hashes a numeric key by Fibonacci hashing (Knuth, TAOCP 6.4). Keys are mostly consecutive numbers, which would
+// otherwise fill consecutive slots, so that an erase would scan the whole run.
 template <class Key>
 constexpr std::uint64_t spread(Key key) {
   constexpr std::uint64_t kGolden = 0x9e3779b97f4a7c15ull;
@@ -95,7 +95,8 @@ class FlatMap {
     bool used = false;
     Value value{};
   };
-  static constexpr std::size_t kFirstSlots = 2;  // many maps never have a second element
+  // The initial capacity, small because many maps only ever hold one element.
+  static constexpr std::size_t kFirstSlots = 2;
   static constexpr std::size_t kSecondSlots = 8;
   static constexpr std::size_t kKeptSlots = 1024;
   static constexpr std::size_t kNotFound = static_cast<std::size_t>(-1);

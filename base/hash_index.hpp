@@ -10,8 +10,8 @@
 
 namespace warren::broker {
 
-// Open addressing with linear probing and backward-shift deletion, as in base/flat_map. The caller supplies well-mixed
-// hashes, so that long-lived and short-lived identities do not form runs. Handle: Record* or unique_ptr<Record>.
+// A hash table of records, with open addressing, linear probing and backward-shift deletion. The caller supplies
+// well-mixed hashes, so that consecutive ids do not fill runs of slots. `Handle` is Record* or unique_ptr<Record>.
 template <class Handle>
 class HashIndex {
  public:
@@ -30,7 +30,7 @@ class HashIndex {
     return nullptr;
   }
 
-  // Requires: the record is not in the index.
+  // Adds a record under this hash. Requires: the record is not in the index.
   void insert(std::uint64_t hash, Handle handle) {
     if ((size_ + 1) * 4 > slots_.size() * 3) resize(slots_.empty() ? kFirstSlots : slots_.size() * 2);
     insert_slot(tag_of(hash), std::move(handle));
@@ -66,7 +66,8 @@ class HashIndex {
   static constexpr std::size_t kKeptSlots = 1024;
   static constexpr std::size_t kPrefetchedSlots = 16;
 
-  // Records are scattered over the heap, so without prefetching a scan would miss the cache at each one.
+  // Prefetches the slot's record. Records are scattered over the heap, so a scan would otherwise miss the cache for
+  // each.
   [[gnu::always_inline]] static void prefetch(const Slot& slot) {
     constexpr std::size_t kCacheLineBytes = 64;
     constexpr std::size_t kBytes = std::min(sizeof(Record), 3 * kCacheLineBytes);
@@ -86,7 +87,7 @@ class HashIndex {
     slots_[at].tag = tag;
   }
 
-  // Shifts later records of the run back, so that no lookup stops at the hole.
+  // Empties a slot, and shifts later records of its probe sequence back so that no lookup stops at the hole.
   void remove_slot(std::size_t hole) {
     const std::size_t mask = slots_.size() - 1;
     for (std::size_t at = next(hole); slots_[at].handle != nullptr; at = next(at)) {

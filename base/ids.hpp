@@ -21,14 +21,15 @@ struct Id {
 };
 
 using NodeId = Id<struct NodeKind, std::uint32_t>;
-using SessionId = Id<struct SessionKind, std::uint64_t>;    // unique while the shard runs
+// Identifies a session; unique only within one run of its shard.
+using SessionId = Id<struct SessionKind, std::uint64_t>;
 using QueueId = Id<struct QueueKind, std::uint64_t>;        // assigned by the catalog, never reused
 using ExchangeId = Id<struct ExchangeKind, std::uint64_t>;  // assigned by the catalog, never reused
 using VhostId = Id<struct VhostKind, std::uint32_t>;        // assigned by the catalog, never reused
-using BodyId = Id<struct BodyKind, std::uint64_t>;          // a body stored on its own; assigned by a shard
-using Epoch = Id<struct EpochKind, std::uint64_t>;          // one ownership term of a queue
-using Revision = Id<struct RevisionKind, std::uint64_t>;    // catalog revision; grows by one per applied command
-using Position = std::uint64_t;                             // number of a message in its queue, always growing
+using BodyId = Id<struct BodyKind, std::uint64_t>;  // identifies a separately stored message body; assigned by a shard
+using Epoch = Id<struct EpochKind, std::uint64_t>;  // one ownership term of a queue
+using Revision = Id<struct RevisionKind, std::uint64_t>;  // catalog revision; grows by one per applied command
+using Position = std::uint64_t;                           // number of a message in its queue, always growing
 using ShardIndex = std::uint16_t;
 using ChannelNumber = std::uint16_t;
 
@@ -36,8 +37,8 @@ constexpr bool contains(std::span<const NodeId> nodes, NodeId node) {
   return std::ranges::find(nodes, node) != nodes.end();
 }
 
-// A queue and the owner epoch that the sender knows. The owner drops commands of an older epoch, except Enqueue and
-// Ack, which stay valid.
+// Refers to a queue, together with the ownership epoch that the sender knows. The queue's owner drops commands from an
+// older epoch, except Enqueue and Ack, which stay valid.
 struct QueueRef {
   QueueId id;
   Epoch epoch;

@@ -17,7 +17,7 @@ enum class LogLevel : std::uint8_t { debug, info, notice, warning, error, critic
 enum class LogCategory : std::uint8_t { general, connection, channel, queue, mirroring, federation, raft };
 inline constexpr std::size_t kLogCategories = 7;
 
-// The names that rabbitmq.conf and the log use.
+// Return the name of a log level or category, as written in rabbitmq.conf and in the log.
 constexpr std::string_view name_of(LogLevel level) {
   constexpr std::array<std::string_view, 7> kNames{"debug", "info", "notice", "warning", "error", "critical", "none"};
   return kNames[static_cast<std::size_t>(level)];

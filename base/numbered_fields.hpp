@@ -67,7 +67,7 @@ class NumberedWriter {
       if (!value.empty()) std::memcpy(to, value.data(), value.size());
     }
   }
-  // Writes integers or ids.
+  // Writes a list of integers or ids as one field.
   template <class Number>
   void numbers(FieldNumber field, const std::vector<Number>& values, std::size_t /*count_max*/) {
     constexpr std::size_t kBytes = sizeof(plain_number(Number()));
@@ -232,7 +232,7 @@ class NumberedReader {
     has_field_ = true;
   }
 
-  // As advance(), for a field that must not repeat.
+  // Moves to the next field, and fails if `field` occurs a second time.
   void advance_past(FieldNumber field) {
     advance();
     if (has_field_ && number_ == field) fail();

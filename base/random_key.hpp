@@ -6,8 +6,8 @@
 
 namespace warren {
 
-// 128 bits that must never reach a client. A node gets them from the operating system; tests and simulators choose
-// them.
+// A secret 128-bit key that must never reach a client. A node gets it from the operating system; tests and simulators
+// choose their own.
 using RandomKey = std::array<std::uint64_t, 2>;
 
 }  // namespace warren

@@ -80,7 +80,7 @@ enum class CommandTag : std::uint8_t {
   set_paused = 59,
 };
 
-// Types of Raft state in the catalog's table: the first byte of a key. Above all definition tags.
+// Types of Raft state in the catalog's store: the first byte of a key. All values are higher than any DefinitionTag.
 enum class RaftStateTag : std::uint8_t {
   hard_state = 64,
   applied = 65,
@@ -102,7 +102,7 @@ enum class RegistryRecordTag : std::uint8_t {
   history_entry = 6,
 };
 
-// Types of the registry's commands: the first byte.
+// Types of the registry's commands: the first byte of an encoded command.
 enum class RegistryCommandTag : std::uint8_t {
   register_instances = 1,
   deregister = 2,
@@ -116,7 +116,7 @@ enum class RegistryCommandTag : std::uint8_t {
   remove_value = 10,
 };
 
-// Types of control messages between controllers: the first byte.
+// Types of control messages between controllers: the first byte of an encoded message.
 enum class ControlTag : std::uint8_t {
   none = 0,
   raft_messages = 1,
@@ -131,7 +131,7 @@ enum class ControlTag : std::uint8_t {
   registry_beats = 12,
 };
 
-// Types of RPC requests and responses between nodes: the first byte.
+// Types of RPC requests and responses between nodes: the first byte of an encoded message.
 enum class RpcTag : std::uint8_t {
   none = 0,
   join_request = 3,
@@ -149,7 +149,7 @@ enum class RpcTag : std::uint8_t {
   backup_response = 81,
 };
 
-// Types of Raft messages: the first byte.
+// Types of Raft messages: the first byte of an encoded message.
 enum class RaftMessageTag : std::uint8_t {
   none = 0,
   vote_request = 1,

@@ -25,7 +25,7 @@ std::string write_message(const std::variant<Contents...>& message) {
   return bytes;
 }
 
-// Returns false for an invalid record. Fields that are missing in `bytes` keep their values.
+// Decodes `bytes` into `record`. Returns false if they are invalid. Fields missing from `bytes` keep their values.
 template <class Record>
 bool read_record(std::string_view bytes, Record& record) {
   NumberedReader reader(bytes);

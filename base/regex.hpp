@@ -23,8 +23,8 @@ class Regex {
   // The work limit of one search, summed over all start positions in the name: about 1 ms.
   static constexpr std::int64_t kSearchUnitsMax = 100'000;
 
-  // Returns an error message for an invalid pattern. Names are bytes: (*UTF) and (*UCP) are invalid, because the work
-  // that they cause cannot be counted.
+  // Compiles a pattern, or returns an error message if it is invalid. Names are matched as bytes: (*UTF) and (*UCP) are
+  // invalid, because the work that they cause cannot be counted.
   static Result<Regex, std::string> compile(std::string_view pattern);
   // Like compile(), but also rejects a pattern whose search time grows exponentially with the length of the name. Use
   // it for new definitions. Takes a few milliseconds at most.
@@ -33,9 +33,9 @@ class Regex {
   // Returns whether the pattern matches anywhere in the name. False for names longer than kNameBytesMax, and for a
   // search that needs more than `units_max` or exceeds another limit.
   bool matches(std::string_view name, std::int64_t units_max = kSearchUnitsMax) const;
-  // Like matches(), but returns nothing if a limit has ended the search.
+  // Returns whether the pattern matches anywhere in the name, or nullopt if a limit has ended the search.
   std::optional<bool> try_match(std::string_view name, std::int64_t units_max = kSearchUnitsMax) const;
-  // Whether the search reaches its limit even in a long name of ordinary words.
+  // Whether a search with this pattern reaches its work limit even in a long name made of ordinary words.
   bool is_too_costly() const;
 
  private:
@@ -46,7 +46,7 @@ class Regex {
 
   Regex(Code code, std::string_view pattern);
 
-  // Returns PCRE2's result: a negative number if there is no match.
+  // Searches the name, and returns PCRE2's result code, which is negative if there is no match.
   int search(std::string_view name, std::int64_t units_max) const;
   bool is_exponential() const;
 

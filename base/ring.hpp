@@ -11,8 +11,8 @@
 
 namespace warren {
 
-// Elements are accessible by index. The capacity is a power of two and doubles when full. A large array is freed when
-// pop_front() empties the ring. T must be nothrow-movable.
+// A growable ring buffer with access by index. The capacity is a power of two and doubles when full. A large array is
+// freed when pop_front() empties the ring. T must be nothrow-movable.
 template <class T>
 class Ring {
  public:
@@ -65,7 +65,7 @@ class Ring {
     ++size_;
   }
 
-  // Requires: not empty.
+  // Removes and returns the first element. Requires: !empty().
   T pop_front() {
     T value = std::move(front());
     std::destroy_at(&front());
@@ -75,7 +75,7 @@ class Ring {
     return value;
   }
 
-  // Requires: not empty.
+  // Removes and returns the last element. Requires: !empty().
   T pop_back() {
     T value = std::move(back());
     std::destroy_at(&back());
@@ -83,8 +83,8 @@ class Ring {
     return value;
   }
 
-  // Removes the elements at indexes begin..end-1 for which wanted(element) is true, and asks in their order. Moves the
-  // elements on the shorter side.
+  // Removes the elements in the index range [begin, end) for which wanted(element) is true, testing them in order.
+  // Closes the gap by moving the elements before or after it, whichever are fewer.
   template <class Wanted>
   void erase_if(std::size_t begin, std::size_t end, Wanted&& wanted) {
     if (begin >= end) return;
@@ -102,8 +102,8 @@ class Ring {
     }
   }
 
-  // Returns the index of the first element for which is_before(element) is false. Requires: it is false for all later
-  // ones.
+  // Returns the index of the first element for which is_before(element) is false. Requires: is_before() is also false
+  // for all later elements.
   template <class IsBefore>
   std::size_t partition_point(IsBefore&& is_before) const {
     std::size_t low = 0;

@@ -5,8 +5,8 @@
 
 namespace warren {
 
-// SplitMix64 (Steele, Lea, Flood 2014): small, fast, the same sequence on every platform. One result reveals
-// all the others, so anything that a client must not guess comes from SecureRng.
+// A small, fast random number generator that gives the same sequence on every platform (SplitMix64; Steele, Lea, Flood
+// 2014). One result reveals all the others, so anything that a client must not guess comes from SecureRng.
 class Rng {
  public:
   explicit constexpr Rng(std::uint64_t seed) : state_(seed) {}

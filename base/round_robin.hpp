@@ -5,7 +5,7 @@
 
 namespace warren {
 
-// Turns rotate in the order of the ids, so an object that is added again comes after all others that are waiting.
+// A set of waiting ids that are taken in cyclic order, so an id that is added again comes after all other waiting ids.
 template <class Id>
 class RoundRobin {
  public:

@@ -7,8 +7,9 @@
 
 namespace warren {
 
-// Returns SHA-256 of the key and a counter, so no number of results reveals another one, and the same key repeats the
-// same sequence. A call takes about a microsecond; use Rng for choices that need no secrecy.
+// A generator of unguessable random values. Each is the SHA-256 of the key and a counter, so no results reveal another,
+// and the same key repeats the same sequence. A call takes about a microsecond; use Rng for choices that need no
+// secrecy.
 class SecureRng {
  public:
   explicit SecureRng(const RandomKey& key) : key_(key) {}

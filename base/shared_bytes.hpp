@@ -36,10 +36,9 @@ using SharedBytesRef = std::shared_ptr<const SharedBytes>;
 // The index is a fixed-size cache that keeps no buffer alive. A miss only costs a second copy, so no decision may
 // depend on a hit. A call compares at most one candidate. Thread-safe.
 SharedBytesRef intern_bytes(std::string_view contents);
-// Like the overload above, for contents that are already in a buffer. Returns `filled` unless an equal buffer is in
-// memory.
+// Returns a buffer with the same contents as `filled`: one that is already in memory, or else `filled` itself.
 SharedBytesRef intern_bytes(SharedBytesRef filled);
-// Lets intern_bytes() find an object that was filled in another way. Thread-safe.
+// Registers a buffer that did not come from intern_bytes(), so that intern_bytes() can return it. Thread-safe.
 void offer_bytes(const SharedBytesRef& bytes);
 
 // Returns the size of all SharedBytes of the process. Thread-safe.

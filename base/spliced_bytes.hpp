@@ -12,7 +12,7 @@
 
 namespace warren {
 
-// A buffer with shared byte runs *spliced* in between its own bytes. It keeps the shared runs alive.
+// A byte buffer into which shared buffers are *spliced*: inserted by reference, without copying. It keeps them alive.
 class SplicedBytes {
  public:
   SplicedBytes() = default;
@@ -32,7 +32,7 @@ class SplicedBytes {
   bool has_splices() const { return !splices_.empty(); }
   std::size_t size() const { return buffer_.size() + spliced_bytes(); }
 
-  // Calls visit(std::string_view) for the contiguous pieces in their order. None is empty, unless a splice is.
+  // Calls visit(std::string_view) for each contiguous piece, in order. A piece is empty only if a spliced buffer is.
   template <class Visit>
   void for_each_piece(const Visit& visit) const {
     std::size_t at = 0;

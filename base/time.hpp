@@ -26,7 +26,7 @@ struct Now {
   constexpr WallMs wall_ms() const { return wall_s * 1000 + wall_fraction_ms; }
 };
 
-// Converts a deadline for storage, and back. kNever stays kNever.
+// Convert a deadline from the monotonic clock to the wall clock for storage, and back. kNever stays kNever.
 constexpr WallMs to_wall(Instant deadline, const Now& now) {
   return deadline == kNever ? kNever : deadline - now.instant_ms + now.wall_ms();
 }

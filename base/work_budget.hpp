@@ -26,16 +26,17 @@ class WorkBudget {
   // Charges every budget of this thread. Use it for work whose cost the callers cannot know, such as a regular
   // expression search or the cells of a row, so that each loop with a budget still stops in time.
   static void spend_from_all(std::uint64_t units) { spent_by_thread_ += static_cast<std::int64_t>(units); }
-  // The sum of spend_from_all() on this thread. Only differences within one step are meaningful.
+  // Returns the total units passed to spend_from_all() on this thread. Only differences within one step are meaningful.
   static std::int64_t spent_by_thread() { return spent_by_thread_; }
-  // Like spent_by_thread(), but includes the units of spend(). It is compared with the CPU time
+  // Returns the total units passed to spend() and spend_from_all() on this thread, for comparison with the CPU time
   // (server/stalls/work_audit.hpp).
   static std::int64_t charged_by_thread() { return spent_by_thread_ + spent_singly_; }
 
  private:
   static inline constinit thread_local std::int64_t spent_singly_ = 0;
   static inline constinit thread_local std::int64_t spent_by_thread_ = 0;
-  std::int64_t limit_ = std::numeric_limits<std::int64_t>::max();  // spent once spent_by_thread_ reaches this
+  // The value of spent_by_thread_ at which this budget is used up.
+  std::int64_t limit_ = std::numeric_limits<std::int64_t>::max();
 };
 
 }  // namespace warren

@@ -9,8 +9,8 @@
 
 namespace warren::broker {
 
-// The reply code decides whether the channel or the connection closes. The session prefixes the text with the code's
-// name and truncates it to the length that the protocol allows.
+// An error to report to a client. The reply code decides whether the channel or the connection closes. The session
+// prefixes the text with the code's name, and truncates it to the length that the protocol allows.
 struct ClientError {
   // The causes that callers treat specially, for example with an exit code of their own. The numbers are stored with
   // rejected proposals: never change them.

@@ -9,7 +9,7 @@
 
 namespace warren::amqp {
 
-// Client to server.
+// The client sends this method.
 struct AccessRequest {
   static constexpr MethodId id{30, 10};
   static constexpr std::string_view name = "access.request";
@@ -32,7 +32,7 @@ struct AccessRequest {
   }
 };
 
-// Server to client.
+// The server sends this method.
 struct AccessRequestOk {
   static constexpr MethodId id{30, 11};
   static constexpr std::string_view name = "access.request-ok";

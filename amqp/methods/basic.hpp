@@ -9,7 +9,7 @@
 
 namespace warren::amqp {
 
-// Client to server.
+// The client sends this method.
 struct BasicQos {
   static constexpr MethodId id{60, 10};
   static constexpr std::string_view name = "basic.qos";
@@ -26,7 +26,7 @@ struct BasicQos {
   }
 };
 
-// Server to client.
+// The server sends this method.
 struct BasicQosOk {
   static constexpr MethodId id{60, 11};
   static constexpr std::string_view name = "basic.qos-ok";
@@ -35,7 +35,7 @@ struct BasicQosOk {
   static constexpr void fields(Self&, Visitor&) {}
 };
 
-// Client to server.
+// The client sends this method.
 struct BasicConsume {
   static constexpr MethodId id{60, 20};
   static constexpr std::string_view name = "basic.consume";
@@ -62,7 +62,7 @@ struct BasicConsume {
   }
 };
 
-// Server to client.
+// The server sends this method.
 struct BasicConsumeOk {
   static constexpr MethodId id{60, 21};
   static constexpr std::string_view name = "basic.consume-ok";
@@ -75,7 +75,7 @@ struct BasicConsumeOk {
   }
 };
 
-// Sent by both client and server.
+// Both the client and the server send this method.
 struct BasicCancel {
   static constexpr MethodId id{60, 30};
   static constexpr std::string_view name = "basic.cancel";
@@ -90,7 +90,7 @@ struct BasicCancel {
   }
 };
 
-// Sent by both client and server.
+// Both the client and the server send this method.
 struct BasicCancelOk {
   static constexpr MethodId id{60, 31};
   static constexpr std::string_view name = "basic.cancel-ok";
@@ -103,7 +103,7 @@ struct BasicCancelOk {
   }
 };
 
-// Client to server, with content.
+// The client sends this method, followed by a content header and a body.
 struct BasicPublish {
   static constexpr MethodId id{60, 40};
   static constexpr std::string_view name = "basic.publish";
@@ -124,7 +124,7 @@ struct BasicPublish {
   }
 };
 
-// Server to client, with content.
+// The server sends this method, followed by a content header and a body.
 struct BasicReturn {
   static constexpr MethodId id{60, 50};
   static constexpr std::string_view name = "basic.return";
@@ -143,7 +143,7 @@ struct BasicReturn {
   }
 };
 
-// Server to client, with content.
+// The server sends this method, followed by a content header and a body.
 struct BasicDeliver {
   static constexpr MethodId id{60, 60};
   static constexpr std::string_view name = "basic.deliver";
@@ -164,7 +164,7 @@ struct BasicDeliver {
   }
 };
 
-// Client to server.
+// The client sends this method.
 struct BasicGet {
   static constexpr MethodId id{60, 70};
   static constexpr std::string_view name = "basic.get";
@@ -181,7 +181,7 @@ struct BasicGet {
   }
 };
 
-// Server to client, with content.
+// The server sends this method, followed by a content header and a body.
 struct BasicGetOk {
   static constexpr MethodId id{60, 71};
   static constexpr std::string_view name = "basic.get-ok";
@@ -202,7 +202,7 @@ struct BasicGetOk {
   }
 };
 
-// Server to client.
+// The server sends this method.
 struct BasicGetEmpty {
   static constexpr MethodId id{60, 72};
   static constexpr std::string_view name = "basic.get-empty";
@@ -215,7 +215,7 @@ struct BasicGetEmpty {
   }
 };
 
-// Sent by both client and server.
+// Both the client and the server send this method.
 struct BasicAck {
   static constexpr MethodId id{60, 80};
   static constexpr std::string_view name = "basic.ack";
@@ -230,7 +230,7 @@ struct BasicAck {
   }
 };
 
-// Client to server.
+// The client sends this method.
 struct BasicReject {
   static constexpr MethodId id{60, 90};
   static constexpr std::string_view name = "basic.reject";
@@ -245,7 +245,7 @@ struct BasicReject {
   }
 };
 
-// Client to server.
+// The client sends this method.
 struct BasicRecoverAsync {
   static constexpr MethodId id{60, 100};
   static constexpr std::string_view name = "basic.recover-async";
@@ -258,7 +258,7 @@ struct BasicRecoverAsync {
   }
 };
 
-// Client to server.
+// The client sends this method.
 struct BasicRecover {
   static constexpr MethodId id{60, 110};
   static constexpr std::string_view name = "basic.recover";
@@ -271,7 +271,7 @@ struct BasicRecover {
   }
 };
 
-// Server to client.
+// The server sends this method.
 struct BasicRecoverOk {
   static constexpr MethodId id{60, 111};
   static constexpr std::string_view name = "basic.recover-ok";
@@ -280,7 +280,7 @@ struct BasicRecoverOk {
   static constexpr void fields(Self&, Visitor&) {}
 };
 
-// Sent by both client and server.
+// Both the client and the server send this method.
 struct BasicNack {
   static constexpr MethodId id{60, 120};
   static constexpr std::string_view name = "basic.nack";

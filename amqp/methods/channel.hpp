@@ -8,7 +8,7 @@
 
 namespace warren::amqp {
 
-// Client to server.
+// The client sends this method.
 struct ChannelOpen {
   static constexpr MethodId id{20, 10};
   static constexpr std::string_view name = "channel.open";
@@ -21,7 +21,7 @@ struct ChannelOpen {
   }
 };
 
-// Server to client.
+// The server sends this method.
 struct ChannelOpenOk {
   static constexpr MethodId id{20, 11};
   static constexpr std::string_view name = "channel.open-ok";
@@ -34,7 +34,7 @@ struct ChannelOpenOk {
   }
 };
 
-// Sent by both client and server.
+// Both the client and the server send this method.
 struct ChannelFlow {
   static constexpr MethodId id{20, 20};
   static constexpr std::string_view name = "channel.flow";
@@ -47,7 +47,7 @@ struct ChannelFlow {
   }
 };
 
-// Sent by both client and server.
+// Both the client and the server send this method.
 struct ChannelFlowOk {
   static constexpr MethodId id{20, 21};
   static constexpr std::string_view name = "channel.flow-ok";
@@ -60,7 +60,7 @@ struct ChannelFlowOk {
   }
 };
 
-// Sent by both client and server.
+// Both the client and the server send this method.
 struct ChannelClose {
   static constexpr MethodId id{20, 40};
   static constexpr std::string_view name = "channel.close";
@@ -79,7 +79,7 @@ struct ChannelClose {
   }
 };
 
-// Sent by both client and server.
+// Both the client and the server send this method.
 struct ChannelCloseOk {
   static constexpr MethodId id{20, 41};
   static constexpr std::string_view name = "channel.close-ok";

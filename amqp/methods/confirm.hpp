@@ -8,7 +8,7 @@
 
 namespace warren::amqp {
 
-// Client to server.
+// The client sends this method.
 struct ConfirmSelect {
   static constexpr MethodId id{85, 10};
   static constexpr std::string_view name = "confirm.select";
@@ -21,7 +21,7 @@ struct ConfirmSelect {
   }
 };
 
-// Server to client.
+// The server sends this method.
 struct ConfirmSelectOk {
   static constexpr MethodId id{85, 11};
   static constexpr std::string_view name = "confirm.select-ok";

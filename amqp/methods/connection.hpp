@@ -9,7 +9,7 @@
 
 namespace warren::amqp {
 
-// Server to client.
+// The server sends this method.
 struct ConnectionStart {
   static constexpr MethodId id{10, 10};
   static constexpr std::string_view name = "connection.start";
@@ -30,7 +30,7 @@ struct ConnectionStart {
   }
 };
 
-// Client to server.
+// The client sends this method.
 struct ConnectionStartOk {
   static constexpr MethodId id{10, 11};
   static constexpr std::string_view name = "connection.start-ok";
@@ -49,7 +49,7 @@ struct ConnectionStartOk {
   }
 };
 
-// Server to client.
+// The server sends this method.
 struct ConnectionSecure {
   static constexpr MethodId id{10, 20};
   static constexpr std::string_view name = "connection.secure";
@@ -62,7 +62,7 @@ struct ConnectionSecure {
   }
 };
 
-// Client to server.
+// The client sends this method.
 struct ConnectionSecureOk {
   static constexpr MethodId id{10, 21};
   static constexpr std::string_view name = "connection.secure-ok";
@@ -75,7 +75,7 @@ struct ConnectionSecureOk {
   }
 };
 
-// Server to client.
+// The server sends this method.
 struct ConnectionTune {
   static constexpr MethodId id{10, 30};
   static constexpr std::string_view name = "connection.tune";
@@ -92,7 +92,7 @@ struct ConnectionTune {
   }
 };
 
-// Client to server.
+// The client sends this method.
 struct ConnectionTuneOk {
   static constexpr MethodId id{10, 31};
   static constexpr std::string_view name = "connection.tune-ok";
@@ -109,7 +109,7 @@ struct ConnectionTuneOk {
   }
 };
 
-// Client to server.
+// The client sends this method.
 struct ConnectionOpen {
   static constexpr MethodId id{10, 40};
   static constexpr std::string_view name = "connection.open";
@@ -126,7 +126,7 @@ struct ConnectionOpen {
   }
 };
 
-// Server to client.
+// The server sends this method.
 struct ConnectionOpenOk {
   static constexpr MethodId id{10, 41};
   static constexpr std::string_view name = "connection.open-ok";
@@ -139,7 +139,7 @@ struct ConnectionOpenOk {
   }
 };
 
-// Sent by both client and server.
+// Both the client and the server send this method.
 struct ConnectionClose {
   static constexpr MethodId id{10, 50};
   static constexpr std::string_view name = "connection.close";
@@ -158,7 +158,7 @@ struct ConnectionClose {
   }
 };
 
-// Sent by both client and server.
+// Both the client and the server send this method.
 struct ConnectionCloseOk {
   static constexpr MethodId id{10, 51};
   static constexpr std::string_view name = "connection.close-ok";
@@ -167,7 +167,7 @@ struct ConnectionCloseOk {
   static constexpr void fields(Self&, Visitor&) {}
 };
 
-// Server to client.
+// The server sends this method.
 struct ConnectionBlocked {
   static constexpr MethodId id{10, 60};
   static constexpr std::string_view name = "connection.blocked";
@@ -180,7 +180,7 @@ struct ConnectionBlocked {
   }
 };
 
-// Server to client.
+// The server sends this method.
 struct ConnectionUnblocked {
   static constexpr MethodId id{10, 61};
   static constexpr std::string_view name = "connection.unblocked";
@@ -189,7 +189,7 @@ struct ConnectionUnblocked {
   static constexpr void fields(Self&, Visitor&) {}
 };
 
-// Client to server.
+// The client sends this method.
 struct ConnectionUpdateSecret {
   static constexpr MethodId id{10, 70};
   static constexpr std::string_view name = "connection.update-secret";
@@ -204,7 +204,7 @@ struct ConnectionUpdateSecret {
   }
 };
 
-// Server to client.
+// The server sends this method.
 struct ConnectionUpdateSecretOk {
   static constexpr MethodId id{10, 71};
   static constexpr std::string_view name = "connection.update-secret-ok";

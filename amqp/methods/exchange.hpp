@@ -9,7 +9,7 @@
 
 namespace warren::amqp {
 
-// Client to server.
+// The client sends this method.
 struct ExchangeDeclare {
   static constexpr MethodId id{40, 10};
   static constexpr std::string_view name = "exchange.declare";
@@ -38,7 +38,7 @@ struct ExchangeDeclare {
   }
 };
 
-// Server to client.
+// The server sends this method.
 struct ExchangeDeclareOk {
   static constexpr MethodId id{40, 11};
   static constexpr std::string_view name = "exchange.declare-ok";
@@ -47,7 +47,7 @@ struct ExchangeDeclareOk {
   static constexpr void fields(Self&, Visitor&) {}
 };
 
-// Client to server.
+// The client sends this method.
 struct ExchangeDelete {
   static constexpr MethodId id{40, 20};
   static constexpr std::string_view name = "exchange.delete";
@@ -66,7 +66,7 @@ struct ExchangeDelete {
   }
 };
 
-// Server to client.
+// The server sends this method.
 struct ExchangeDeleteOk {
   static constexpr MethodId id{40, 21};
   static constexpr std::string_view name = "exchange.delete-ok";
@@ -75,7 +75,7 @@ struct ExchangeDeleteOk {
   static constexpr void fields(Self&, Visitor&) {}
 };
 
-// Client to server.
+// The client sends this method.
 struct ExchangeBind {
   static constexpr MethodId id{40, 30};
   static constexpr std::string_view name = "exchange.bind";
@@ -98,7 +98,7 @@ struct ExchangeBind {
   }
 };
 
-// Server to client.
+// The server sends this method.
 struct ExchangeBindOk {
   static constexpr MethodId id{40, 31};
   static constexpr std::string_view name = "exchange.bind-ok";
@@ -107,7 +107,7 @@ struct ExchangeBindOk {
   static constexpr void fields(Self&, Visitor&) {}
 };
 
-// Client to server.
+// The client sends this method.
 struct ExchangeUnbind {
   static constexpr MethodId id{40, 40};
   static constexpr std::string_view name = "exchange.unbind";
@@ -130,7 +130,7 @@ struct ExchangeUnbind {
   }
 };
 
-// Server to client.
+// The server sends this method.
 struct ExchangeUnbindOk {
   static constexpr MethodId id{40, 51};
   static constexpr std::string_view name = "exchange.unbind-ok";

@@ -11,7 +11,7 @@ struct MethodId {
   std::uint16_t class_id = 0;
   std::uint16_t method_id = 0;
 
-  // Both numbers as in the first four bytes of a method frame's payload.
+  // Returns both ids as one number, as encoded in the first four bytes of a method frame's payload.
   constexpr std::uint32_t packed() const { return static_cast<std::uint32_t>(class_id) << 16 | method_id; }
   friend constexpr auto operator<=>(const MethodId&, const MethodId&) = default;
 };

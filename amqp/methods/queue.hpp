@@ -9,7 +9,7 @@
 
 namespace warren::amqp {
 
-// Client to server.
+// The client sends this method.
 struct QueueDeclare {
   static constexpr MethodId id{50, 10};
   static constexpr std::string_view name = "queue.declare";
@@ -36,7 +36,7 @@ struct QueueDeclare {
   }
 };
 
-// Server to client.
+// The server sends this method.
 struct QueueDeclareOk {
   static constexpr MethodId id{50, 11};
   static constexpr std::string_view name = "queue.declare-ok";
@@ -53,7 +53,7 @@ struct QueueDeclareOk {
   }
 };
 
-// Client to server.
+// The client sends this method.
 struct QueueBind {
   static constexpr MethodId id{50, 20};
   static constexpr std::string_view name = "queue.bind";
@@ -76,7 +76,7 @@ struct QueueBind {
   }
 };
 
-// Server to client.
+// The server sends this method.
 struct QueueBindOk {
   static constexpr MethodId id{50, 21};
   static constexpr std::string_view name = "queue.bind-ok";
@@ -85,7 +85,7 @@ struct QueueBindOk {
   static constexpr void fields(Self&, Visitor&) {}
 };
 
-// Client to server.
+// The client sends this method.
 struct QueuePurge {
   static constexpr MethodId id{50, 30};
   static constexpr std::string_view name = "queue.purge";
@@ -102,7 +102,7 @@ struct QueuePurge {
   }
 };
 
-// Server to client.
+// The server sends this method.
 struct QueuePurgeOk {
   static constexpr MethodId id{50, 31};
   static constexpr std::string_view name = "queue.purge-ok";
@@ -115,7 +115,7 @@ struct QueuePurgeOk {
   }
 };
 
-// Client to server.
+// The client sends this method.
 struct QueueDelete {
   static constexpr MethodId id{50, 40};
   static constexpr std::string_view name = "queue.delete";
@@ -136,7 +136,7 @@ struct QueueDelete {
   }
 };
 
-// Server to client.
+// The server sends this method.
 struct QueueDeleteOk {
   static constexpr MethodId id{50, 41};
   static constexpr std::string_view name = "queue.delete-ok";
@@ -149,7 +149,7 @@ struct QueueDeleteOk {
   }
 };
 
-// Client to server.
+// The client sends this method.
 struct QueueUnbind {
   static constexpr MethodId id{50, 50};
   static constexpr std::string_view name = "queue.unbind";
@@ -170,7 +170,7 @@ struct QueueUnbind {
   }
 };
 
-// Server to client.
+// The server sends this method.
 struct QueueUnbindOk {
   static constexpr MethodId id{50, 51};
   static constexpr std::string_view name = "queue.unbind-ok";

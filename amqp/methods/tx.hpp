@@ -8,7 +8,7 @@
 
 namespace warren::amqp {
 
-// Client to server.
+// The client sends this method.
 struct TxSelect {
   static constexpr MethodId id{90, 10};
   static constexpr std::string_view name = "tx.select";
@@ -17,7 +17,7 @@ struct TxSelect {
   static constexpr void fields(Self&, Visitor&) {}
 };
 
-// Server to client.
+// The server sends this method.
 struct TxSelectOk {
   static constexpr MethodId id{90, 11};
   static constexpr std::string_view name = "tx.select-ok";
@@ -26,7 +26,7 @@ struct TxSelectOk {
   static constexpr void fields(Self&, Visitor&) {}
 };
 
-// Client to server.
+// The client sends this method.
 struct TxCommit {
   static constexpr MethodId id{90, 20};
   static constexpr std::string_view name = "tx.commit";
@@ -35,7 +35,7 @@ struct TxCommit {
   static constexpr void fields(Self&, Visitor&) {}
 };
 
-// Server to client.
+// The server sends this method.
 struct TxCommitOk {
   static constexpr MethodId id{90, 21};
   static constexpr std::string_view name = "tx.commit-ok";
@@ -44,7 +44,7 @@ struct TxCommitOk {
   static constexpr void fields(Self&, Visitor&) {}
 };
 
-// Client to server.
+// The client sends this method.
 struct TxRollback {
   static constexpr MethodId id{90, 30};
   static constexpr std::string_view name = "tx.rollback";
@@ -53,7 +53,7 @@ struct TxRollback {
   static constexpr void fields(Self&, Visitor&) {}
 };
 
-// Server to client.
+// The server sends this method.
 struct TxRollbackOk {
   static constexpr MethodId id{90, 31};
   static constexpr std::string_view name = "tx.rollback-ok";

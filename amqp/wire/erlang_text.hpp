@@ -7,20 +7,20 @@
 
 namespace warren::amqp {
 
-// Prints a binary as ~p does: <<"abc">> if it is printable, else <<1,2>>.
+// Formats bytes as Erlang's ~p does: <<"abc">> if they are printable, else <<1,2>>.
 std::string erlang_binary(std::string_view bytes);
 
-// Prints a binary as ~w does: always <<97,98>>.
+// Formats bytes as Erlang's ~w does, always as numbers: <<97,98>>.
 std::string erlang_octets(std::string_view bytes);
 
-// Prints a float as ~p does: the shortest digits that read back as the same number, "1.0e3" for 1000.0.
+// Formats a number as Erlang's ~p does: the shortest digits that read back as the same number, "1.0e3" for 1000.0.
 std::string erlang_float(double number);
 
-// Returns "all octets = <<..>>", or for more than 16 octets "first 16 octets = <<..>>".
+// Quotes a payload for an error text: "all octets = <<..>>", or for more than 16 octets "first 16 octets = <<..>>".
 std::string octets_text(std::string_view payload);
 
-// Like the overload above, for a payload of which only the start is available. `start` must contain at least 16 bytes,
-// or the whole payload.
+// Quotes a payload of `payload_bytes` for an error text when only its start is available. Requires: `start` contains at
+// least 16 bytes, or the whole payload.
 std::string octets_text(std::string_view start, std::size_t payload_bytes);
 
 // Returns "cannot decode <<0,0>>" for arguments that do not decode, cut off to the length of a reply text. `arguments`

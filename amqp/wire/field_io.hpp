@@ -84,7 +84,8 @@ class FieldReader {
     field = (bits_ >> bit_++ & 1) != 0;
   }
 
-  // Returns the result. Remaining bytes are malformed. A wrong length is reported before invalid UTF-8.
+  // Returns the status of the whole decoding. Unread bytes count as `malformed`, which takes precedence over
+  // `bad_utf8`.
   DecodeStatus finish() const {
     if (status_ != DecodeStatus::ok) [[unlikely]]
       return status_;
@@ -96,7 +97,7 @@ class FieldReader {
  private:
   std::size_t unread_bytes() const { return static_cast<std::size_t>(end_ - at_); }
 
-  // With no bytes left, every later field fails its own length check.
+  // Records the first error and discards the remaining input, so that every later field fails its length check.
   void fail(DecodeStatus status) {
     if (status_ == DecodeStatus::ok) status_ = status;
     at_ = end_;

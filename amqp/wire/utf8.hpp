@@ -7,7 +7,7 @@
 
 namespace warren::amqp {
 
-// The slow path of is_utf8(). Rejects surrogates, code points above U+10FFFF and overlong forms.
+// Validates UTF-8, as the slow path of is_utf8(). Rejects surrogates, code points above U+10FFFF and overlong forms.
 bool is_utf8_beyond_ascii(std::string_view text);
 
 // Returns whether the bytes are UTF-8. Names are nearly always ASCII, which is checked eight bytes at a time.

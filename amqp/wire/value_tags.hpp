@@ -22,7 +22,7 @@ inline constexpr ValueKind kValueKinds[] = {
 };
 static_assert(std::size(kValueKinds) == std::variant_size_v<Value::Variant>);
 
-// Decoded like 'l', never written.
+// An alternative tag for 64-bit integers. It is decoded like 'l', and never written.
 inline constexpr char kOtherLongTag = 'L';
 
 }  // namespace warren::amqp

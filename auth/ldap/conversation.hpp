@@ -16,7 +16,7 @@ namespace warren::auth {
 class Directory {
  public:
   struct Search {
-    std::string base;  // no string in this struct contains a zero byte
+    std::string base;  // the DN at which the search starts; no string in this struct contains a zero byte
     SearchScope scope = SearchScope::base;
     std::string filter = "(objectClass=*)";
     std::string attribute = {};  // the attribute whose values are returned; empty: no values

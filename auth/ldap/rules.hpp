@@ -22,7 +22,7 @@ struct LdapQuery {
   // Either the expanded pattern itself, or all values of `attribute` in the entry whose DN is that pattern.
   struct Operand {
     std::string pattern;
-    std::string attribute = {};  // empty: the operand is the expanded pattern
+    std::string attribute = {};  // the attribute to read; if empty, the operand is the expanded pattern
   };
 
   struct Constant {
@@ -43,8 +43,8 @@ struct LdapQuery {
   };
   // Evaluates the query of the first case whose variable equals the given value.
   struct Choice {
-    std::vector<std::pair<std::string, std::string>> cases;  // variable and value
-    std::vector<LdapQuery> queries;                          // one for each case
+    std::vector<std::pair<std::string, std::string>> cases;  // each case's variable name, and the value that selects it
+    std::vector<LdapQuery> queries;                          // the query of each case, in the order of `cases`
   };
   // True if any value of the left operand equals a value of the right operand or, if `is_match`, matches it as a
   // regular expression.
@@ -70,12 +70,14 @@ struct SearchAccount {
 
 struct LdapRules {
   std::string user_dn_pattern = "${username}";
-  std::string user_bind_pattern = {};    // empty: use user_dn_pattern
-  std::string dn_lookup_attribute = {};  // empty: no lookup; user_dn_pattern gives the DN
+  std::string user_bind_pattern = {};  // the pattern of the name that a user binds as; if empty, user_dn_pattern
+  // The attribute by which a user's DN is looked up; if empty, user_dn_pattern gives the DN.
+  std::string dn_lookup_attribute = {};
   std::string dn_lookup_base = {};
-  SearchAccount dn_lookup_account = {};  // the DN lookup follows the user's bind if as_user, else precedes it
+  // The identity for the DN lookup, which follows the user's bind for Kind::as_user and otherwise precedes it.
+  SearchAccount dn_lookup_account = {};
   SearchAccount query_account = {};
-  std::string group_lookup_base = {};  // empty: use dn_lookup_base
+  std::string group_lookup_base = {};  // the base DN of group searches; if empty, dn_lookup_base
 
   LdapQuery vhost_query = {LdapQuery::Constant{true}};
   LdapQuery resource_query = {LdapQuery::Constant{true}};

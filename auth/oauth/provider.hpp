@@ -35,7 +35,7 @@ Result<ProviderMetadata, std::string> read_provider_metadata(std::string_view te
 // The management.oauth_* settings, which configure the management UI as an OAuth client of the provider.
 struct SignOnClient {
   std::string id = {};
-  Secret secret = {};  // empty: a public client
+  Secret secret = {};  // the client secret; empty for a public client
   std::string scopes = "openid profile";
   std::map<std::string, std::string> authorization_fields = {};  // extra parameters for authorization requests
   std::map<std::string, std::string> token_fields = {};

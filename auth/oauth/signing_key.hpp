@@ -39,7 +39,7 @@ class SigningKey {
 
   static Result<SigningKey, std::string> from_pem(std::string_view text);
 
-  std::shared_ptr<json_t> jwk_;  // never changes
+  std::shared_ptr<json_t> jwk_;  // the key as a JWK, which is never modified
   std::string type_;             // "RSA", "EC" or "oct"
   std::string algorithm_;        // the only algorithm allowed with this key; empty: any that fits its type
 };

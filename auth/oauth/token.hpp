@@ -19,10 +19,11 @@ namespace warren::auth {
 struct TokenRules {
   std::string resource_server_id = {};
   bool verifies_audience = true;
-  bool requires_end = false;                     // a token must contain the `exp` claim
-  std::optional<std::string> scope_prefix = {};  // nullopt: resource_server_id followed by a dot
-  std::vector<std::string> name_claims = {};     // claims for the user name, tried before `sub` and `client_id`
-  std::vector<std::string> scope_claims = {};    // additional claims with scopes; each is a name or a dotted path
+  bool requires_end = false;  // a token must contain the `exp` claim
+  // The prefix of scopes for this broker; if nullopt, resource_server_id and a dot.
+  std::optional<std::string> scope_prefix = {};
+  std::vector<std::string> name_claims = {};   // claims for the user name, tried before `sub` and `client_id`
+  std::vector<std::string> scope_claims = {};  // additional claims with scopes; each is a name or a dotted path
   std::map<std::string, std::vector<std::string>, std::less<>> aliases = {};  // maps a role to its scopes
   std::vector<std::string> algorithms = {};  // the accepted algorithms; empty: all that the key allows
   std::string default_key = "default";       // the key id for a token without `kid`
@@ -34,7 +35,7 @@ struct SignedToken {
   std::string_view header;  // header, claims and signature are Base64-encoded
   std::string_view claims;
   std::string_view signature;
-  std::string algorithm;  // one that TokenRules allows
+  std::string algorithm;  // the signature algorithm that the header names; TokenRules allows it
   std::string key_id;
 };
 

@@ -15,7 +15,7 @@ using JsonValue = boost::json::value;
 using JsonList = boost::json::array;
 using JsonMap = boost::json::object;
 
-// Deeper nesting is rejected. Results wrap AMQP tables, which have up to 64 levels themselves.
+// The maximum nesting depth of JSON. It leaves room for results that wrap AMQP tables of up to 64 levels.
 inline constexpr std::size_t kJsonDepthMax = 80;
 
 // The maximum number of members of one object in JSON from a client. Boost.JSON's hash has a weak key, so crafted names
@@ -40,7 +40,7 @@ Result<JsonValue, std::string> read_trusted_json(std::string_view text);
 // Returns the value if it is a whole number that fits the result type, and otherwise nullopt.
 std::optional<std::int64_t> integer_in(const JsonValue& value);
 
-// These return the member `name` if it has the expected type, and otherwise nullopt, an empty value or false.
+// These functions return the member `name` if it has the expected type, and otherwise nullopt, an empty value or false.
 std::optional<std::int64_t> integer_of(const JsonMap& map, std::string_view name);
 std::string_view text_of(const JsonMap& map, std::string_view name);
 bool flag_of(const JsonMap& map, std::string_view name);

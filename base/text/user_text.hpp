@@ -17,14 +17,14 @@ struct FileError {
     not_utf8,
   };
   Kind kind = Kind::missing;
-  std::string text;  // names the file and the cause
+  std::string text;  // the error message, which names the file and the cause
 };
 
 using FileContent = Result<std::string, FileError>;
 
 // The path that stands for standard input.
 inline constexpr std::string_view kStandardInput = "-";
-// Returns the path, or "standard input".
+// Returns the file's name for use in messages: the path, or "standard input" for kStandardInput.
 std::string_view shown_file_name(std::string_view path);
 
 // Converts the contents of a user's file to UTF-8 without a byte order mark, in which every line ends with a single

@@ -28,7 +28,7 @@ std::string counted(Number count, std::string_view noun, std::string_view plural
   return text.append(noun).append(count == 1 ? "" : "s");
 }
 
-// Changes only the letters A to Z, whatever the locale is.
+// Converts the letters A to Z to lower case and leaves all other bytes unchanged, whatever the locale is.
 inline std::string in_lower_case(std::string_view text) {
   std::string lower(text);
   for (char& letter : lower)

@@ -19,7 +19,7 @@ enum class Resource : std::uint8_t {
   topic,  // a routing key of a topic exchange
 };
 
-// RabbitMQ's names, which backends and error texts use.
+// Returns RabbitMQ's name for the permission, as used in backend requests and error texts.
 constexpr std::string_view name_of(Permission permission) {
   constexpr std::string_view kNames[] = {"configure", "write", "read"};
   return kNames[static_cast<std::size_t>(permission)];
@@ -41,7 +41,7 @@ struct Access {
   Resource resource = Resource::vhost;
   Permission permission = Permission::configure;  // ignored for a vhost
   std::string_view name = {};                     // queue or exchange name; the default exchange is "amq.default"
-  std::string_view routing_key = {};              // only for a topic
+  std::string_view routing_key = {};              // the routing key; set only for Resource::topic
 };
 
 // An Access that owns its strings, so that a backend can answer it later.

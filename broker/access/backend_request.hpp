@@ -18,8 +18,9 @@ namespace warren::access {
 // Asks a backend to authenticate a user, and for the user's tags.
 struct UserQuestion {
   std::string name;
-  std::optional<Secret> password;  // none: the user is authenticated by a certificate
-  std::string slow_hash = {};      // for the `internal` backend, which only compares the password with this hash
+  std::optional<Secret> password;  // the password; nullopt if a certificate authenticates the user
+  // The stored password hash, for the `internal` backend, which only compares the password with it.
+  std::string slow_hash = {};
 };
 
 // Asks a backend whether a user is authorized for an action.
@@ -28,7 +29,7 @@ struct AccessQuestion {
   Question question;
 };
 
-// Matches a reply to its request. The sender chooses it.
+// The id that matches a reply to its request. The request's sender chooses it.
 using RequestId = std::uint32_t;
 
 struct BackendRequest {
@@ -56,13 +57,13 @@ struct BackendReply {
 
   Status status = Status::failed;
   std::string reason = {};              // explains a refusal or failure to the operator; contains no secret
-  Identity identity = {};               // set if a UserQuestion is granted
-  std::vector<std::string> steps = {};  // set if the request has `is_explained`
+  Identity identity = {};               // the authenticated user; set if a UserQuestion is granted
+  std::vector<std::string> steps = {};  // the backend's steps; set if the request sets `is_explained`
 
   static BackendReply refusal(std::string why) { return {Status::refused, std::move(why)}; }
   static BackendReply failure(std::string why) { return {Status::failed, std::move(why)}; }
 };
-// Identical requests share one reply.
+// A reply that is shared by identical requests.
 using BackendReplyPtr = std::shared_ptr<const BackendReply>;
 
 }  // namespace warren::access

@@ -22,9 +22,9 @@ enum class GuestReach : std::uint8_t { anywhere, private_networks, loopback };
 
 // The operator's authentication settings.
 struct LoginRules {
-  std::vector<ChainEntry> chain = {ChainEntry()};  // auth_backends; not empty
+  std::vector<ChainEntry> chain = {ChainEntry()};  // the entries of auth_backends; never empty
   std::set<std::string> loopback_users = {"guest"};
-  GuestReach guest_reach = GuestReach::anywhere;  // restricted in the container image
+  GuestReach guest_reach = GuestReach::anywhere;  // where guest may log in from; the container image restricts it
 
   bool uses(Backend backend) const;
   bool has_external_backend() const;
@@ -35,7 +35,7 @@ struct LoginRules {
 
 struct Credentials {
   std::string user;
-  std::optional<Secret> password;  // none: the user is authenticated by a certificate
+  std::optional<Secret> password;  // the password; nullopt if a certificate authenticates the user
   std::string address = {};        // the client's address, without the port
   bool is_loopback = false;        // the client is on this host
   // The connection acts for someone who may be anywhere: a proxy's client, or the author of a shovel. It never counts
@@ -57,9 +57,9 @@ struct LoginResult {
   };
 
   Status status = Status::refused;
-  PrincipalPtr user = {};   // null unless the login is accepted
+  PrincipalPtr user = {};   // the authenticated user; null unless the login is accepted
   std::string reason = {};  // each backend's reason, for the operator; never shown to the client
-  bool is_guess = false;    // counts for LoginThrottle; false if only an outage caused the refusal
+  bool is_guess = false;    // whether LoginThrottle counts the failure; false if only an outage caused it
   bool has_outage = false;  // a backend has failed, so the credentials may be right
 };
 
@@ -69,10 +69,10 @@ class Login {
  public:
   struct Options {
     RequestId first_id = 0;      // requests use consecutive ids from this one, one per chain entry
-    bool prefers_cache = false;  // all remote backends count as cached
-    bool is_explained = false;   // see steps()
+    bool prefers_cache = false;  // whether to treat all remote backends as cached
+    bool is_explained = false;   // whether to record each step for explain_login; see steps()
   };
-  // The environment of one call. Requires: the same rules in every call.
+  // The inputs and the output of a call to Login. Requires: the same rules in every call.
   struct Context {
     const broker::Catalog& catalog;
     const LoginRules& rules;
@@ -124,7 +124,7 @@ class Login {
   std::vector<Attempt> attempts_;  // one for each chain entry tried so far
   bool has_outage_ = false;        // a backend has failed, or was busy
   bool was_busy_ = false;
-  bool was_password_refused_ = false;  // a backend that may know the user refused it
+  bool was_password_refused_ = false;  // a backend that may know the user has refused the credentials
   std::optional<LoginResult> result_;
   std::vector<std::string> steps_;
 };

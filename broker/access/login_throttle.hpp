@@ -11,10 +11,10 @@
 
 namespace warren::access {
 
-// Every failed login uses up part of the allowances of its address and user, which refill over time. Successful logins
-// cost nothing. Clients behind a proxy share an address, so a correct password must still work while others are wrong.
-// After a few failures, logins are therefore only delayed, correct and wrong ones alike, so that the timing reveals
-// nothing. A user is blocked only by a flood of guesses that wait for their results. Requires: `now` never decreases.
+// Counts failed logins per address and user against allowances that refill over time. Successful logins cost nothing.
+// Clients behind a proxy share an address, so a correct password must still work while others are wrong. After a few
+// failures, logins are therefore only delayed, correct and wrong ones alike, so that the timing reveals nothing. A user
+// is blocked only by a flood of guesses that wait for their results. Requires: `now` never decreases.
 class LoginThrottle {
  public:
   // The number of failures allowed in a burst, and the time after which one more is allowed.
@@ -25,7 +25,7 @@ class LoginThrottle {
   static constexpr std::int64_t kFailuresBeforeBlock = 1000;
   static constexpr std::int64_t kRestoreOfBlock_ms = 10;
   static constexpr std::int64_t kDelay_ms = 1000;
-  // Maximum number of stored allowances. Beyond it, others are dropped.
+  // The maximum number of tracked allowances. At this limit, refilled allowances are dropped, or else an arbitrary one.
   static constexpr std::size_t kAllowancesMax = 10'000;
 
   // The user name to throttle, or nullopt to throttle only by address; see throttled_name().
@@ -35,7 +35,7 @@ class LoginThrottle {
   bool delays(std::string_view address, User user, Instant now) const;
   // Whether the login must be refused even if its password is correct.
   bool blocks(std::string_view address, User user, Instant now) const;
-  // Records a failed login. Returns whether logins are delayed from this failure on.
+  // Records a failed login. Returns true if this failure is the one that starts the delays.
   bool record_failure(std::string_view address, User user, Instant now);
 
   std::size_t size() const { return full_at_ms_.size(); }

@@ -10,17 +10,17 @@ namespace warren::access {
 
 struct LoginClaim {
   std::string user;
-  WallSeconds end_s = 0;  // the token is expired from then on
+  WallSeconds end_s = 0;  // the time at which the token expires
 };
 
 // Signs and verifies tokens. A token is valid only for the values with which it was signed, so a password change
 // invalidates all tokens of that user.
 struct TokenSigner {
-  std::string_view key;      // secret, and the same on all nodes
+  std::string_view key;      // the signing key, which is secret and the same on all nodes
   std::string_view purpose;  // keeps the tokens of different protocols apart
   std::string_view password_hash;
 
-  // Returns USER.END.SIGNATURE, with HMAC-SHA256 (RFC 2104). It needs no escapes in a URL or a cookie.
+  // Returns the token USER.END.SIGNATURE, signed with HMAC-SHA256 (RFC 2104). It needs no escapes in a URL or a cookie.
   std::string sign(const LoginClaim& claim) const;
   // Verifies the token's signature in constant time. Does not check whether the token has expired.
   bool has_signed(std::string_view token) const;

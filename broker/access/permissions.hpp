@@ -14,8 +14,9 @@
 
 namespace warren::access {
 
-// Compiles the regular expressions of the permission on first use and after a change. base/regex neither throws nor
-// hangs; an invalid expression allows nothing. The common case, all permissions, only compares catalog versions.
+// Checks a local user's permissions in one vhost. Their regular expressions are compiled on first use and after a
+// change; base/regex neither throws nor hangs, and an invalid expression allows nothing. For a user with full
+// permissions, which is the common case, a check only compares catalog versions.
 class UserPermissions {
  public:
   // Whether the user has this permission on the named resource. `user` is the name of a local user. Requires: the same
@@ -26,8 +27,8 @@ class UserPermissions {
  private:
   struct Rule {
     std::string text;
-    std::optional<Regex> pattern;  // none: invalid, allows nothing
-    bool is_parsed = false;        // `text` was parsed
+    std::optional<Regex> pattern;  // the compiled `text`; nullopt if it is invalid, which allows nothing
+    bool is_parsed = false;        // whether `text` has been compiled
     std::string last_name;
     bool last_result = false;
   };
@@ -38,7 +39,8 @@ class UserPermissions {
 
   broker::CatalogVersion catalog_version_;  // version of the catalog at the last lookup
   bool allows_all_ = false;
-  std::unique_ptr<std::array<Rule, kPermissions>> rules_;  // null: everything or nothing is allowed
+  // The rule for each Permission; null if everything or nothing is allowed.
+  std::unique_ptr<std::array<Rule, kPermissions>> rules_;
 };
 
 }  // namespace warren::access

@@ -28,7 +28,7 @@ enum class Backend : std::uint8_t {
 };
 inline constexpr std::size_t kBackends = 4;
 
-// As in the setting auth_backends.
+// Returns the backend's name as written in the setting auth_backends.
 constexpr std::string_view name_of(Backend backend) {
   constexpr std::string_view kNames[] = {"internal", "oauth2", "http", "ldap"};
   return kNames[static_cast<std::size_t>(backend)];
@@ -43,8 +43,8 @@ struct BackendUse {
 
 // One entry of the setting auth_backends.
 struct ChainEntry {
-  BackendUse authn = {};  // checks the password
-  BackendUse authz = {};  // supplies the permissions
+  BackendUse authn = {};  // the backend that checks the password
+  BackendUse authz = {};  // the backend that supplies the permissions
 
   bool uses(Backend backend) const { return authn.backend == backend || authz.backend == backend; }
   bool is_internal() const { return authn.backend == Backend::internal && authz.backend == Backend::internal; }
@@ -53,12 +53,12 @@ struct ChainEntry {
 
 // The user's attributes as a backend reported them.
 struct Identity {
-  std::string name;                           // at most limits::kExternalNameBytesMax; may be empty
-  std::vector<std::string> tags = {};         // excludes the tags in the catalog
-  WallMs ends_at_ms = kNever;                 // when the token expires
+  std::string name;                    // the user name, of at most limits::kExternalNameBytesMax bytes; may be empty
+  std::vector<std::string> tags = {};  // the tags from the backend, without those in the catalog
+  WallMs ends_at_ms = kNever;          // when the token expires
   std::shared_ptr<const Scopes> scopes = {};  // the token's scopes
   std::string dn = {};                        // the DN of the user's LDAP entry
-  bool needs_password = false;                // the backend binds as this user for later questions
+  bool needs_password = false;  // the backend needs the password to bind as this user for later access checks
 };
 
 class Principal;
@@ -67,12 +67,13 @@ using PrincipalPtr = std::shared_ptr<const Principal>;
 // An authenticated user. Immutable, so that connections, requests and threads can share it.
 class Principal {
  public:
-  // The operator, who may do everything. It represents the control socket and the node itself; no login produces it.
+  // Returns the operator, who may do everything. It represents the control socket and the node itself; no login
+  // produces it.
   static PrincipalPtr of_operator();
-  // A local user. It has no rights while the catalog has no user of this name.
+  // Returns a principal for a local user. It has no rights while the catalog contains no user of this name.
   static PrincipalPtr of_local_user(std::string name);
-  // A user that `entry` has authenticated. `password` is kept only if the identity needs it. Requires: the identity
-  // includes scopes if `entry.authz` is oauth2.
+  // Returns a principal for a user that `entry` has authenticated. `password` is kept only if the identity needs it.
+  // Requires: the identity includes scopes if `entry.authz` is oauth2.
   static PrincipalPtr of_login(ChainEntry entry, Identity identity, const Secret& password);
 
   // The display name for lists, logs and events. Empty only for the operator. A user without a name gets the same
@@ -94,11 +95,11 @@ class Principal {
   bool has_remote_permissions() const {
     return entry_.authz.backend == Backend::http || entry_.authz.backend == Backend::ldap;
   }
-  // Returns the tags from the backends, and the current ones from the catalog. The operator has none, and needs none.
+  // Returns the user's tags from the backends, plus its current tags in the catalog. The operator needs no tags.
   std::vector<std::string> tags(const broker::Catalog& catalog) const;
   bool has_tag(const broker::Catalog& catalog, std::string_view tag) const;
 
-  // The entry of the chain that has accepted the login.
+  // The entry of auth_backends that has accepted the login.
   const ChainEntry& entry() const { return entry_; }
   const Identity& identity() const { return identity_; }
   // The user's password. Empty unless the backend needs it for later requests (Identity::needs_password).

@@ -15,7 +15,7 @@ namespace warren::access {
 // waits for the backend and does not notice a short outage. Requires: `now` never decreases.
 class RememberedGrants {
  public:
-  // The caller may rely on the result of use() for this long, so a grant is valid for at most a minute.
+  // How long the caller may rely on a result of use(). Together with kLifetime_ms, a grant lasts at most a minute.
   static constexpr Instant kUse_ms = 1000;
   static constexpr Instant kLifetime_ms = 60'000 - kUse_ms;
   static constexpr Instant kRefreshAfter_ms = 30'000;

@@ -15,7 +15,7 @@ namespace warren::access {
 // shard.
 class Rights {
  public:
-  // The rights of an unauthenticated client: every access is refused.
+  // Constructs the rights of an unauthenticated client: every access is refused.
   Rights() = default;
   explicit Rights(PrincipalPtr user) : user_(std::move(user)) {}
 
@@ -41,7 +41,8 @@ class Rights {
   TopicPermissions topic_permissions_;
 };
 
-// Whether the user has this permission for at least one name in the vhost, as far as the node knows by itself.
+// Whether the user may have this permission for at least one name in the vhost. Asks no backend, so it is always true
+// for a user with remote permissions.
 bool may_have_permission(const Principal& user, const broker::Catalog& catalog, const broker::VhostDefinition& vhost,
                          Permission permission);
 

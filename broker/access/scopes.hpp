@@ -17,19 +17,19 @@ class Wildcard {
   // Returns the value of a claim, or nullopt if the token contains no such claim.
   using FindClaim = std::function<std::optional<std::string_view>(std::string_view name)>;
 
-  // Decodes each %XX, and replaces each {CLAIM}. Neither can produce a wildcard. {vhost} stands for the vhost of each
-  // match. Returns nullopt if an escape is invalid, a claim is missing or empty, or the result is too long to match any
-  // name.
+  // Parses a pattern: decodes each %XX and replaces each {CLAIM} with its value, neither of which can produce a
+  // wildcard. {vhost} stands for the vhost that is passed to matches(). Returns nullopt if an escape is invalid, a
+  // claim is missing or empty, or the result is too long to match any name.
   static std::optional<Wildcard> parse(std::string_view text, const FindClaim& find_claim);
 
   bool matches(std::string_view name, std::string_view vhost) const;
 
  private:
-  // Special symbols, with values above those of all bytes.
+  // The symbols for '*' and {vhost} in a parsed pattern. Their values are above those of all bytes.
   static constexpr char16_t kAnyText = 256;
   static constexpr char16_t kVhost = 257;
 
-  std::u16string symbols_;  // bytes, kAnyText and kVhost
+  std::u16string symbols_;  // the parsed pattern: literal bytes, kAnyText and kVhost
 };
 
 // The permissions of a token, from scopes such as "read:VHOST/NAME" and "write:VHOST/EXCHANGE/KEY". Scopes are

@@ -12,7 +12,8 @@
 
 namespace warren::access {
 
-// Caches the last few compiled regular expressions. An invalid expression allows nothing.
+// Checks a local user's topic permissions, and caches the last few compiled regular expressions. An invalid expression
+// allows nothing.
 class TopicPermissions {
  public:
   // Whether the user may use the routing key. `user` is the name of a local user. Requires: `access` is a write or read
@@ -28,7 +29,7 @@ class TopicPermissions {
 
   const Rule& find_or_add_rule(std::string text);
 
-  std::vector<Rule> rules_;  // the most recently used is last
+  std::vector<Rule> rules_;  // the cached expressions, the most recently used last
 };
 
 // Whether a local user has a topic permission for this exchange that may refuse some routing key.

@@ -20,24 +20,24 @@ class Catalog : public ReplicatedCatalog {
 
   // Whether the node can respond to requests: it is running, and this node has recently received messages from it.
   bool node_reachable(NodeId id) const;
-  // Whether clients may use the node: it is reachable, or may become reachable again and clients wait for that. A batch
-  // for such a node is late, but not lost (decision 33).
+  // Whether clients may use the node: it is reachable, or clients are waiting for it to become reachable again. Batches
+  // for such a node are delayed, but not lost (decision 33).
   bool node_available(NodeId id) const;
   // Whether the queue is transient and its owner's process seems to have ended, so that it will probably be deleted.
   bool is_ending(const QueueDefinition& queue) const { return !queue.durable && peer(queue.owner).is_ending; }
-  // Whether clients wait for this queue even if its owner is not available: the queue is replicated, so it will serve
-  // again when the owner or a majority returns, and the owner is not overdue.
+  // Whether clients wait for this queue even if its owner is not available. They do if the queue is replicated, so that
+  // it serves again when the owner or a majority returns, and the owner has not been absent for the wait limit.
   bool is_awaited(const QueueDefinition& queue) const;
 
-  // Sets what this node may currently do. Invalidates cached routes if the cluster mode changes.
+  // Sets the cluster state, which determines what this node may do. Invalidates cached routes if the mode changes.
   void set_cluster_state(const ClusterState& cluster_state);
   const ClusterState& cluster_state() const { return cluster_state_; }
 
-  // Returns the RouteBasis to attach to a route that is computed from this catalog now.
+  // Returns a RouteBasis, which records for a route computed now whether this catalog is known to be current.
   RouteBasis route_basis(Instant now) const {
     return cluster_state_.is_stale(now) ? RouteBasis() : RouteBasis::current_in(counters().generations.current());
   }
-  // Returns why a queue is missing from this catalog, given the basis of the route that named it.
+  // Returns whether a missing queue is known to have been deleted after the route that names it was computed.
   Absence explain_absence(RouteBasis route) const { return route.explain_absence(counters().generations.current()); }
 
  private:

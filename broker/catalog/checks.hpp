@@ -40,17 +40,17 @@ CheckError check_argument_count(const amqp::Table& arguments);
 
 // ---- exchange.declare, in the order of RabbitMQ's checks ----
 
-// Checks that the type is registered.
+// Checks that the exchange type is registered.
 CheckError check_exchange_type(std::string_view type);
 // Checks that the name is not that of the default exchange. Also used for passive declares, deletes and binds.
 CheckError check_not_default_exchange(std::string_view name);
-// Checks that a new name is not reserved.
+// Checks that the name of a new exchange is not reserved.
 CheckError check_exchange_name_not_reserved(std::string_view name);
 // Checks that the argument alternate-exchange is a string.
 CheckError check_alternate_exchange(const ExchangeDefinition& wanted, std::string_view vhost);
-// Checks that the type accepts the arguments. Requires: the type is registered.
+// Checks that the exchange type accepts the arguments. Requires: the type is registered.
 CheckError check_exchange_arguments(const ExchangeDefinition& wanted);
-// Runs the five checks above in order, for an exchange that does not exist.
+// Checks the type, name and arguments of an exchange that does not exist yet, in RabbitMQ's order.
 CheckError check_new_exchange(const ExchangeDefinition& wanted, std::string_view vhost);
 // Checks that the exchange does not ask for deduplication. Checked only before a proposal, because version 0.5.0
 // accepts it.
@@ -89,21 +89,21 @@ CheckError check_queue_limit(const ReplicatedCatalog& catalog, const QueueDefini
 
 // ---- queue owner ----
 
-// Checks that the owner is a member of the cluster. For a transient queue the owner must be running, and for an
-// exclusive queue the node of its session: the queue is deleted when that process ends. Not checked while the catalog
-// has no nodes.
+// Checks that the new queue's owner is a member of the cluster. A transient queue also needs a running owner, and an
+// exclusive queue needs its session's node to be running, because the queue is deleted when that process ends. Not
+// checked while the catalog contains no nodes.
 CheckError check_queue_owner(const ReplicatedCatalog& catalog, const QueueDefinition& wanted);
 
 // ---- bind and unbind ----
 
-// Checks that neither end is the default exchange. This is the only check for an unbind.
+// Checks that neither the source nor the destination is the default exchange. This is the only check for an unbind.
 CheckError check_binding_names(const Bind& bind);
-// Checks that both ends exist. A missing source is reported first.
+// Checks that the binding's source and destination exist. A missing source is reported first.
 CheckError check_binding_endpoints(const ReplicatedCatalog& catalog, const Bind& bind);
 // Checks that the source's type accepts the routing key, arguments and kind of destination. Requires: the source
 // exists.
 CheckError check_binding_arguments(const ReplicatedCatalog& catalog, const Bind& bind);
-// Runs the three checks above, in this order.
+// Runs check_binding_names(), check_binding_endpoints() and check_binding_arguments(), in this order.
 CheckError check_bind(const ReplicatedCatalog& catalog, const Bind& bind);
 
 // Refuses a new queue, or an exchange if `type` is none, whose policy cannot be found within the limits of a search.

@@ -10,7 +10,8 @@
 
 namespace warren::broker {
 
-// A node is in exactly one cluster mode. If several descriptions fit, the last one applies.
+// Which peers a node reaches, which determines what it may do. A node is in exactly one mode; if several descriptions
+// fit, the last one applies.
 enum class ClusterMode : std::uint8_t {
   majority,       // the node reaches a majority of the voters, including a disc node
   no_disc_node,   // the node reaches a majority, but no disc node
@@ -31,10 +32,10 @@ enum class Activity : std::uint8_t {
 
 enum class Permit : std::uint8_t {
   yes,
-  no,              // clients wait while the mode may still end within the wait limit, and are then refused
-  if_current,      // only while the node's definitions are known to be current
-  if_disc_node,    // only while a disc node is reachable, which may be this node
-  unless_stalled,  // not just after a stall of this process, during which its queues may have failed over
+  no,              // not allowed; clients wait while the mode may still end within the wait limit, and are then refused
+  if_current,      // allowed only while the node's definitions are known to be current
+  if_disc_node,    // allowed only while a disc node is reachable, which may be this node
+  unless_stalled,  // allowed except just after a stall of this process, during which its queues may have failed over
 };
 
 constexpr Permit permit_for(ClusterMode cluster_mode, Activity activity) {
@@ -52,7 +53,7 @@ constexpr Permit permit_for(ClusterMode cluster_mode, Activity activity) {
   return kPermits[static_cast<std::size_t>(cluster_mode)][static_cast<std::size_t>(activity)];
 }
 
-// The name that cluster_status and the metrics use.
+// Returns the mode's name as cluster_status and the metrics show it.
 constexpr std::string_view cluster_mode_text(ClusterMode cluster_mode) {
   constexpr std::string_view kTexts[] = {"majority", "no_disc_node", "pair_survivor", "unsure", "minority"};
   return kTexts[static_cast<std::size_t>(cluster_mode)];
@@ -61,20 +62,20 @@ constexpr std::string_view cluster_mode_text(ClusterMode cluster_mode) {
 // A node's cluster mode, with the facts on which its permits depend. The controller determines it, and passes it to
 // every shard. The default values describe a single node.
 struct ClusterState {
-  ClusterMode reported = ClusterMode::majority;  // as of the controller's last check; see cluster_mode()
+  ClusterMode reported = ClusterMode::majority;  // the mode at the controller's last check; see cluster_mode()
   bool has_disc_node = true;                     // a disc voter is reachable
-  bool is_stalled = false;                       // see Permit::unless_stalled
-  // Until this time on the node's clock, no client has been told of a declaration that this node lacks. It is a time
-  // and not a flag, so that it also expires while the process is paused.
+  bool is_stalled = false;  // this process has just been stalled, so its queues may have failed over
+  // The time on the node's clock until which its definitions are known to be current: no client has been told of a
+  // declaration that this node lacks. It is a time and not a flag, so that it also expires while the process is paused.
   Instant current_until = kNever;
-  bool is_stale_for_long = false;    // the definitions have not been known to be current for the wait limit
-  bool is_majority_lost = false;     // in a minority, and the missing voters are not expected back
-  bool will_continue_alone = false;  // in a minority, and about to continue without the other node of its pair
+  bool is_stale_for_long = false;    // the wait limit has passed since the definitions were last known to be current
+  bool is_majority_lost = false;     // the node is in a minority, and the missing voters are not expected back
+  bool will_continue_alone = false;  // the node is in a minority, and about to continue without its only peer
   // Until this time, no durable queue is deleted as unused or expired, because its clients may be unable to return or
   // to declare it again. kNever while no disc node is alive.
   Instant keeps_queues_until = 0;
-  // A node of the losing side of a split brain has not rejoined yet, so the queues do not know its clients and
-  // messages.
+  // Whether a node from the losing side of a split brain has yet to rejoin, so that the queues do not know about its
+  // clients and messages.
   bool has_rejoining_peer = false;
 
   friend bool operator==(const ClusterState&, const ClusterState&) = default;

@@ -6,17 +6,17 @@
 
 namespace warren::broker {
 
-// Returns the queue as it is after UpdateQueue, or why the update is refused: an argument is unknown, has an invalid
-// value, or is one that a queue reads only when it is created. A value that the queue already has is never refused.
-// Requires: clients can name the queue.
+// Returns the queue's definition with `changes` applied to its arguments, or an error if an argument is unknown, has an
+// invalid value, or is read only when a queue is created. An unchanged value is never refused. Requires: the queue is
+// not hidden from clients.
 Result<QueueDefinition, ClientError> updated_queue(const ReplicatedCatalog& catalog, const QueueDefinition& queue,
                                                    const amqp::Table& changes);
 
 // Returns why the queue cannot be paused or resumed.
 CheckError check_pausable(const ReplicatedCatalog& catalog, const QueueDefinition& queue);
 
-// Refuses a new queue that uses a control which not all members of the cluster support yet. Checked only before a
-// proposal.
+// Refuses a new queue that uses a kQueueControls setting while not all cluster members support that feature. Checked
+// only before a proposal.
 CheckError check_controls_supported(const ReplicatedCatalog& catalog, const QueueDefinition& wanted);
 
 // Applies one command that updates or pauses a queue. The object lives for that command only.

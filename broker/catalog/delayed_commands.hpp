@@ -13,7 +13,7 @@ class ReplicatedCatalog::DelayedCommands {
  public:
   DelayedCommands(ReplicatedCatalog& catalog, Changes& changes) : catalog_(catalog), changes_(changes) {}
 
-  // Creates the queue of a new exchange. It is durable even if the exchange is not.
+  // Creates the hidden queue that holds a new delayed exchange's messages. It is durable even if the exchange is not.
   void add_queue(const ExchangeDefinition& exchange);
   // Recreates, without messages, the delayed queues whose only replica was on a removed node, because their exchanges
   // remain.

@@ -34,16 +34,17 @@ class ReplicatedCatalog::NodeCommands {
   // Removes the node from all its mirrored queues, and clears NodeDefinition::leaving. Requires: the node is no longer
   // marked as running.
   void leave_all_queues(NodeDefinition& node, NodeExit reason);
-  // Deletes the auto-delete exchanges that have lost their last binding with queues of the node.
+  // Deletes the auto-delete exchanges that lost their last binding when the node's queues were deleted, unless no other
+  // node is running.
   void delete_unused(NodeId node);
   // Removes the transient and exclusive queues of the node's process.
   void remove_process_state(NodeId node);
-  // Replaces the node's process by a new one. `unnoticed`: no NodeDown came for the former process.
+  // Cleans up after the node's former process when a new one starts. `unnoticed`: no NodeDown came for the former one.
   void restart_process(NodeDefinition& node, bool unnoticed);
   // Commits the lowest feature level of all members, if that is higher than the committed level.
   void raise_feature_level();
   bool is_other_running(NodeId node) const;
-  // Returns why the last steps of the node's decommission must not be taken now.
+  // Returns an error if the node's decommission was cancelled, or if a queue or the cluster still needs the node.
   CheckError check_decommissioned(const NodeDefinition& node) const;
 
   ReplicatedCatalog& catalog_;

@@ -13,11 +13,11 @@ struct PeerState {
   // The peer's state as the cluster has committed it.
   enum class Committed : std::uint8_t {
     running,
-    down,   // the peer's replicated queues have failed over, but its process may return with the others
+    down,   // the peer's replicated queues have failed over, but its process may return with its other queues
     ended,  // the peer's process is gone, and so are its transient queues
   };
-  // The peer's state as this node has observed it. It needs no majority, so no client waits for a commit that cannot
-  // happen.
+  // The peer's state as this node has observed it. Observing needs no majority, so clients never wait for a commit that
+  // cannot happen.
   enum class Observed : std::uint8_t {
     responsive,
     unresponsive,  // the peer has not answered for a while
@@ -27,8 +27,9 @@ struct PeerState {
   NodeId node;
   Committed committed = Committed::running;
   Observed observed = Observed::responsive;
-  bool is_ending = false;   // the peer's process seems to have ended, so its transient queues will probably be deleted
-  bool is_overdue = false;  // absent for the wait limit, so clients stop waiting for its replicated queues
+  bool is_ending = false;  // the peer's process seems to have ended, so its transient queues will probably be deleted
+  // The peer has been absent for the wait limit, so clients stop waiting for its replicated queues.
+  bool is_overdue = false;
   bool seems_gone = false;  // the peer is down and its port has refused connections for a while; implies `is_ending`
 
   friend bool operator==(const PeerState&, const PeerState&) = default;

@@ -11,7 +11,8 @@
 
 namespace warren::broker::previous_release {
 
-// Call it for each replicated queue when a generation begins, before the queue gets a new epoch.
+// Records the queue's epoch for nodes of version 0.6.0. Call it for each replicated queue when a generation begins,
+// before the queue gets a new epoch.
 inline void record_fork(QueueDefinition& queue, const CatalogCounters& counters) {
   if (counters.feature_level >= kWholeReplicas.level) return;
   std::vector<Epoch>& forks = queue.history.edit().fork_epochs;
@@ -19,7 +20,7 @@ inline void record_fork(QueueDefinition& queue, const CatalogCounters& counters)
   forks.push_back(queue.ref.epoch);
 }
 
-// Whether record_deletion() must follow if the queue is deleted as empty or unused.
+// Whether deleting this queue as empty or unused must be recorded for nodes of version 0.6.0 (record_deletion()).
 inline bool records_deletion_of(const QueueDefinition& queue, const CatalogCounters& counters) {
   const bool may_have_divergent = queue.mirrors_version != 0 || !counters.generations.ids.empty();
   return counters.feature_level == kOldestPeerLevel && may_have_divergent && queue.survives_restart();

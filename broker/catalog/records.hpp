@@ -15,7 +15,7 @@ struct ExchangeTypeInfo;
 struct QueueRecord;
 struct Exchange;
 
-// A binding. It is deleted with either of its ends.
+// A binding in the catalog. It is deleted when its source or its destination is deleted.
 struct Binding {
   BindingDefinition definition;
   std::uint64_t number = 0;  // order of creation within the catalog
@@ -24,9 +24,9 @@ struct Binding {
   Exchange* exchange = nullptr;  // the destination, if it is an exchange
   ListLinks source_links;
   ListLinks destination_links;
-  ListLinks type_links;         // for the exchange type
-  std::uint32_t type_data = 0;  // for the exchange type
-  bool has_effect = true;       // false: restored with arguments that the exchange type does not accept
+  ListLinks type_links;         // a list hook that the source's ExchangeType may use
+  std::uint32_t type_data = 0;  // a value that the source's ExchangeType may set, such as a weight
+  bool has_effect = true;       // false if the binding was restored with arguments that its exchange type rejects
 };
 
 using BindingsFrom = IntrusiveList<Binding, &Binding::source_links>;
@@ -35,9 +35,10 @@ using BindingsTo = IntrusiveList<Binding, &Binding::destination_links>;
 // A queue in the catalog. Its bindings form an intrusive list, so an unbound queue needs only two words for them.
 struct QueueRecord {
   QueueDefinition definition;
-  mutable PolicyList::Match policy;  // may be outdated: see ReplicatedCatalog::policy_of()
+  // The cached effective policy, which may be outdated; read it through ReplicatedCatalog::policy_of().
+  mutable PolicyList::Match policy;
   BindingsTo incoming;
-  ListLinks exclusive_links;  // in the list of one session's exclusive queues
+  ListLinks exclusive_links;  // links the queue into the list of its session's exclusive queues
 };
 
 // An exchange in the catalog. Pointers to it are valid until the command that deletes it is applied.
@@ -48,10 +49,11 @@ struct Exchange {
   bool is_default() const { return definition.name.empty(); }
 
   ExchangeDefinition definition;
-  const ExchangeTypeInfo* type_info = nullptr;  // see routing_type_of()
-  QueueRecord* delayed_queue = nullptr;         // null unless this is a delayed exchange
+  const ExchangeTypeInfo* type_info = nullptr;  // the type that checks and matches the bindings; see routing_type_of()
+  QueueRecord* delayed_queue = nullptr;         // the hidden queue of a delayed exchange; null for other exchanges
   std::unique_ptr<ExchangeType> type;
-  mutable PolicyList::Match policy;  // may be outdated: see ReplicatedCatalog::policy_of()
+  // The cached effective policy, which may be outdated; read it through ReplicatedCatalog::policy_of().
+  mutable PolicyList::Match policy;
   BindingsFrom outgoing;
   BindingsTo incoming;
   std::uint32_t outgoing_count = 0;

@@ -22,9 +22,9 @@
 
 namespace warren::broker {
 
-// Commands change the catalog only through apply(). The same commands in the same order produce the same catalog on
-// every node and shard, identities included. Pointers from lookups are valid until the next apply(); pointers to
-// exchanges, queues and bindings until the object is deleted. Only lookups of policies allocate.
+// The cluster's metadata, which commands change only through apply(). The same commands in the same order produce the
+// same catalog, including ids, on every node and shard. Pointers from lookups are valid until the next apply();
+// pointers to exchanges, queues and bindings are valid until the object is deleted. Only policy lookups allocate.
 class ReplicatedCatalog {
  public:
   ReplicatedCatalog();
@@ -55,19 +55,21 @@ class ReplicatedCatalog {
   // same number.
   void reset();
 
-  // The last identities assigned.
+  // Returns the last assigned ids, the revision and the catalog's other counters.
   const CatalogCounters& counters() const { return counters_; }
 
   struct NewGeneration {
     NodeId founder;
-    std::uint64_t id = 0;         // unique id of the generation
-    Epoch unreported_epoch = {};  // highest epoch that the founder has from another generation and has not reported yet
+    std::uint64_t id = 0;  // unique id of the generation
+    // The highest epoch from another generation that the founder holds and has not reported yet.
+    Epoch unreported_epoch = {};
     std::vector<NodeId> excluded_nodes = {};  // nodes that are not part of the generation
-    bool is_by_operator = false;              // queues with members do not wait for a majority of the nodes
-    bool makes_disc_node = true;              // a founder that is a ram node stores the definitions from now on
-    bool is_from_backup = false;              // see GenerationStart
-    std::uint64_t doubtful_revisions = 0;     // see GenerationStart
-    std::uint64_t doubtful_queues = 0;        // see GenerationStart
+    // An operator forced the recovery, so queues with members need no majority of the nodes.
+    bool is_by_operator = false;
+    bool makes_disc_node = true;  // a founder that is a ram node stores the definitions from now on
+    bool is_from_backup = false;  // the founder's replicas come from a backup, and may be older than its catalog
+    std::uint64_t doubtful_revisions = 0;  // the number of latest revisions that may not have been committed
+    std::uint64_t doubtful_queues = 0;     // the number of queue ids assigned in those doubtful revisions
   };
   // Starts a new generation after a forced recovery: this node continues with a log of its own, and other nodes may do
   // the same. From now on this node assigns epochs and queue ids that no other generation assigns, because messages on
@@ -80,14 +82,15 @@ class ReplicatedCatalog {
   // Highest epoch of all queues and of all epochs reported from other generations. New epochs are above it.
   Epoch last_epoch() const;
 
-  // Grows by one with every command that changes something.
+  // Returns the catalog's revision, which grows by one with every command that changes something.
   Revision revision() const { return counters_.revision; }
-  // Versions for caches: of the whole catalog, and of the last change that may have changed a route. Routes of the
-  // default exchange do not count.
+  // Return versions for validating caches. version() changes with every catalog change, and routes_version() only with
+  // changes that may affect a route, other than the routes of the default exchange.
   CatalogVersion version() const { return {instance_, revision()}; }
   CatalogVersion routes_version() const { return {instance_, routes_revision_}; }
 
-  // The highest level that all members have announced at one time (base/features.hpp). Zero before the first member.
+  // Returns the committed feature level: the highest that all members have announced at the same time
+  // (base/features.hpp). Zero before the first member is added.
   FeatureLevel feature_level() const { return counters_.feature_level; }
 
   const std::string& cluster_name() const { return cluster_name_; }
@@ -98,8 +101,8 @@ class ReplicatedCatalog {
   // Whether the node is marked as running. False for an unknown node.
   bool node_running(NodeId id) const;
   // Returns whether a publisher's shard numbers its publishes to this queue, and sends them again after a failover or a
-  // restart of the owner. Such a queue gets a new epoch when its owner restarts. Once true, it stays so for as long as
-  // the cluster has several nodes.
+  // restart of the owner. Such a queue gets a new epoch when its owner restarts. Once true, the result stays true as
+  // long as the cluster has several nodes.
   bool has_numbered_publishes(const QueueDefinition& queue) const {
     return queue.mirrors_version != 0 ||
            (queue.has_members() && node_count() > 1 && feature_level() >= kSoleMemberWaits.level);
@@ -109,7 +112,7 @@ class ReplicatedCatalog {
   const VhostDefinition* find_vhost(std::string_view name) const { return definition_of(tenants_.vhost(name)); }
   const VhostDefinition* vhost(VhostId id) const { return definition_of(tenants_.vhost(id)); }
   const UserDefinition* find_user(std::string_view name) const { return tenants_.user(name); }
-  // All lookups of users, vhosts and permissions.
+  // Returns the users, vhosts and permissions, for further lookups.
   const Tenants& tenants() const { return tenants_; }
   // Whether the cluster may use the feature. A catalog without members supports every feature, because this version is
   // founding its cluster.
@@ -119,7 +122,7 @@ class ReplicatedCatalog {
     return tenants_.permission(vhost, user);
   }
   const PolicyDefinition* find_policy(VhostId vhost, PolicyKind kind, std::string_view name) const;
-  // The runtime parameters of a vhost; without a vhost, the global ones. Empty for an unknown vhost.
+  // Returns the vhost's runtime parameters, or the global ones if `vhost` is zero. Empty for an unknown vhost.
   const Parameters& parameters(VhostId vhost) const { return tenants_.parameters(vhost); }
   // These return the effective policy of an object, or of a queue that is not declared yet, or null if there is none.
   // The first call after a change of the vhost's policies searches them, which counts against the work budgets of the
@@ -129,7 +132,7 @@ class ReplicatedCatalog {
   PolicyList::EffectivePolicyPtr policy_of(const Exchange& exchange) const;
   PolicyList::EffectivePolicyPtr policy_for_queue(const QueueDefinition& wanted) const;
   PolicyList::Match match_policies(VhostId vhost, const PolicyList::Target& target) const;
-  // Whether a pattern was too costly for the queue's name (PolicyList::Match::is_incomplete).
+  // Whether the queue may lack its policy, because matching a pattern against its name exceeded the work limit.
   bool may_lack_policy(QueueId queue) const;
   // Returns the name of the alternate exchange, or null if there is none. An argument of the exchange overrides the
   // policy.
@@ -138,7 +141,7 @@ class ReplicatedCatalog {
   bool has_mirror_policy(QueueId queue) const;
   bool has_mirror_policy(const QueueRecord& queue) const;
   // Returns the in-sync mirror to which the owner must transfer the queue, because the policy names other nodes, the
-  // queue moves or the owner leaves the members. Returns none if the owner keeps the queue.
+  // queue is being moved, or the owner is a leaving member. Returns none if the owner keeps the queue.
   NodeId preferred_owner(QueueId queue) const;
   const Exchange* find_exchange(VhostId vhost, std::string_view name) const { return topology_.exchange(vhost, name); }
   const Exchange* exchange(ExchangeId id) const { return topology_.exchange(id); }
@@ -155,7 +158,7 @@ class ReplicatedCatalog {
   // The ids of all partitioned queues, which are the ids of their first partitions.
   const std::set<QueueId>& partitioned_queues() const { return topology_.partitioned_queues(); }
 
-  // Return bindings in order of creation, or an empty list for an unknown queue. Exchange has its own lists.
+  // Returns the bindings to the queue in order of creation, or an empty list for an unknown queue.
   const BindingsTo& bindings_of(QueueId queue) const;
   // Returns the binding with these fields, or null.
   const Binding* find_binding(const Bind& bind) const { return topology_.binding(bind); }
@@ -164,7 +167,7 @@ class ReplicatedCatalog {
   std::size_t vhost_count() const { return tenants_.vhost_count(); }
   std::size_t queue_count() const { return topology_.queue_count(); }
   std::size_t queue_count(VhostId vhost) const { return topology_.queue_count(vhost); }
-  // The count for the vhost's limit: each partition and each delayed exchange costs as much as a queue.
+  // Returns the count for the vhost's queue limit, in which each partition and each delayed exchange counts as a queue.
   std::size_t limited_queue_count(VhostId vhost) const { return topology_.record_count(vhost); }
   // The estimated memory of the vhost's exchanges, queues and bindings in this copy of the catalog.
   std::size_t topology_bytes(VhostId vhost) const { return topology_.footprint_bytes(vhost); }
@@ -179,8 +182,8 @@ class ReplicatedCatalog {
   std::size_t exchange_count() const { return topology_.exchange_count(); }
   std::size_t binding_count() const { return topology_.binding_count(); }
 
-  // Each function calls visit(definition): nodes by identity; vhosts, users and permissions by name; queues and
-  // exchanges in unspecified order. `visit` must not change the catalog.
+  // The for_each functions call visit(definition) for each object. Nodes are visited in order of id; vhosts, users and
+  // permissions in order of name; queues and exchanges in any order. `visit` must not change the catalog.
   template <class Visit>
   void for_each_node(Visit&& visit) const {
     for (const auto& node : nodes_) visit(std::as_const(*node));
@@ -198,19 +201,19 @@ class ReplicatedCatalog {
     if (const VhostRecord* found = tenants_.vhost(vhost))
       for (const auto& [user, permission] : found->permissions) visit(permission);
   }
-  // Visits in order of user, then of exchange.
+  // Visits the vhost's topic permissions, ordered by user and then by exchange.
   template <class Visit>
   void for_each_topic_permission(VhostId vhost, Visit&& visit) const {
     if (const VhostRecord* found = tenants_.vhost(vhost))
       for (const auto& [user, by_exchange] : found->topic_permissions)
         for (const auto& [exchange, permission] : by_exchange) visit(permission);
   }
-  // Visits user policies first, and each kind in order of name.
+  // Visits the vhost's user policies and then its operator policies, each in order of name.
   template <class Visit>
   void for_each_policy(VhostId vhost, Visit&& visit) const {
     if (const VhostRecord* found = tenants_.vhost(vhost)) found->policies.for_each(visit);
   }
-  // Calls visit(const Exchange&).
+  // Calls visit(const Exchange&) for each exchange in the vhost.
   template <class Visit>
   void for_each_exchange(VhostId vhost, Visit&& visit) const {
     topology_.for_each_exchange(vhost, [&](const Exchange& exchange) { visit(exchange); });
@@ -219,13 +222,13 @@ class ReplicatedCatalog {
   void for_each_queue(VhostId vhost, Visit&& visit) const {
     topology_.for_each_queue(vhost, [&](const QueueRecord& queue) { visit(queue.definition); });
   }
-  // Visits hidden partitions and the queues of delayed exchanges too.
+  // Visits the vhost's queues, including hidden partitions and the queues of delayed exchanges.
   template <class Visit>
   void for_each_queue_and_partition(VhostId vhost, Visit&& visit) const {
     for_each_queue(vhost, visit);
     topology_.for_each_hidden_partition(vhost, [&](const QueueRecord& queue) { visit(queue.definition); });
   }
-  // Calls visit(const Binding&), grouped by source.
+  // Calls visit(const Binding&) for each binding in the vhost, grouped by source exchange.
   template <class Visit>
   void for_each_binding(VhostId vhost, Visit&& visit) const {
     for_each_exchange(vhost, [&](const Exchange& exchange) {
@@ -252,7 +255,7 @@ class ReplicatedCatalog {
   class NodeCommands;       // nodes.hpp
   class TopologyCommands;   // topology_commands.hpp
 
-  // Only for reset(): records point to each other, and moving keeps their addresses.
+  // Move assignment is only for reset(). Records point to each other, and moving keeps their addresses.
   ReplicatedCatalog& operator=(ReplicatedCatalog&&) = default;
 
   template <class Record>
@@ -265,7 +268,7 @@ class ReplicatedCatalog {
   PolicyList& policies_of(VhostId vhost) const;
   void update_policy(VhostId vhost, PolicyList::Match& match, const PolicyList::Target& target) const;
 
-  // Commands about owners and mirrors.
+  // Apply the commands about the owners and mirrors of queues.
   ApplyResult execute(const SetInSync& command);
   ApplyResult execute(const SetRetained& command);
   ApplyResult execute(const TransferOwner& command);
@@ -286,7 +289,7 @@ class ReplicatedCatalog {
 // Requires: valid regular expressions. The password is given as a hash.
 std::vector<Command> default_definitions(std::string password_hash, const FirstUser& user = {});
 
-// Returns the exchange for events, or null if it has no binding.
+// Returns the amq.rabbitmq.event exchange, or null if nothing is bound to it.
 const Exchange* subscribed_event_exchange(const ReplicatedCatalog& catalog);
 
 }  // namespace warren::broker

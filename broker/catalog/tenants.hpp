@@ -26,9 +26,9 @@ const ParameterDefinition* find_parameter(const Parameters& parameters, std::str
 
 struct VhostRecord {
   VhostDefinition definition;
-  std::map<std::string, PermissionDefinition, std::less<>> permissions;  // by user
-  std::map<std::string, std::map<std::string, TopicPermissionDefinition, std::less<>>, std::less<>>
-      topic_permissions;  // by user and exchange
+  std::map<std::string, PermissionDefinition, std::less<>> permissions;  // the permissions, by user name
+  // The topic permissions, by user and exchange name.
+  std::map<std::string, std::map<std::string, TopicPermissionDefinition, std::less<>>, std::less<>> topic_permissions;
   PolicyList policies;
   Parameters parameters = {};
 };
@@ -38,7 +38,7 @@ class Tenants {
  public:
   using ApplyResult = Result<CatalogChanges, ClientError>;
 
-  // ---- lookups; null: unknown ----
+  // ---- lookups, which return null for an unknown object ----
 
   VhostRecord* vhost(VhostId id) const;
   VhostRecord* vhost(std::string_view name) const;
@@ -46,13 +46,13 @@ class Tenants {
   const PermissionDefinition* permission(VhostId vhost, std::string_view user) const;
   const TopicPermissionDefinition* topic_permission(VhostId vhost, std::string_view user,
                                                     std::string_view exchange) const;
-  // The parameters of a vhost; without a vhost, the global ones. Empty for an unknown vhost.
+  // Returns the vhost's runtime parameters, or the global ones if `vhost` is zero. Empty for an unknown vhost.
   const Parameters& parameters(VhostId vhost) const;
   bool empty() const { return vhosts_.empty() && users_.empty(); }
   std::size_t vhost_count() const { return vhosts_.size(); }
   // Whether VhostMetadata::tracing is set for any vhost.
   bool has_traced_vhost() const { return traced_vhosts_ != 0; }
-  // Visits in order of name.
+  // Calls visit(VhostRecord&) for each vhost, in order of name.
   template <class Visit>
   void for_each_vhost(Visit&& visit) const {
     for (const auto& [name, vhost] : vhosts_) visit(*vhost);
@@ -64,10 +64,10 @@ class Tenants {
 
   // ---- changes ----
 
-  // The insert functions require that the name is new.
+  // Add a vhost or a user. Requires: the name is new.
   VhostRecord& insert(VhostDefinition definition);
   void insert(UserDefinition definition);
-  // Requires: the vhost exists, if the parameter has one.
+  // Adds a parameter. Requires: its vhost exists, unless the parameter is global.
   void insert(ParameterDefinition definition);
   static void clear_permissions(VhostRecord& vhost, std::vector<Change>& changes);
   // Removes a vhost. Requires: it contains no exchanges or queues.

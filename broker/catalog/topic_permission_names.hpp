@@ -11,7 +11,8 @@
 
 namespace warren::broker {
 
-// A key of the store has at most 200 bytes, and topic_permission_key() adds 6 to the two names.
+// The maximum combined size of a topic permission's user and exchange names. A store key can be at most 200 bytes, and
+// topic_permission_key() adds 6 to the two names.
 inline constexpr std::size_t kTopicPermissionNamesBytesMax = 194;
 
 // Returns an error if the user name and the exchange name are too long together.

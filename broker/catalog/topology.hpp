@@ -17,14 +17,14 @@
 
 namespace warren::broker {
 
-// Both ends of a binding always exist: it is deleted with either of them. Functions that remove something append to
-// `changes` in an order that is the same on every node.
+// Stores the exchanges, queues and bindings of all vhosts. A binding is deleted with its source or destination, so both
+// always exist. Functions that remove something append to `changes` in the same order on every node.
 class Topology {
  public:
   using Changes = std::vector<Change>;
   using QueueFilter = std::function<bool(const QueueRecord&)>;
 
-  // The source and destination of a binding, as far as they exist. The destination is a queue or an exchange.
+  // The source and destination (a queue or an exchange) of a binding. A pointer is null if that object does not exist.
   struct Endpoints {
     Exchange* source = nullptr;
     QueueRecord* queue = nullptr;
@@ -35,7 +35,7 @@ class Topology {
     BindingDefinition define(const Bind& bind) const;
   };
 
-  // ---- lookups; null: unknown ----
+  // ---- lookups, which return null for an unknown object ----
 
   Exchange* exchange(ExchangeId id) const;
   Exchange* exchange(VhostId vhost, std::string_view name) const;
@@ -50,17 +50,17 @@ class Topology {
 
   std::size_t exchange_count() const { return exchanges_.size(); }
   std::size_t record_count() const { return queues_.size(); }
-  // The queue counts exclude hidden partitions.
+  // Return the number of queues in the cluster or in one vhost, excluding hidden partitions.
   std::size_t queue_count() const { return queues_.size() - hidden_count_; }
   std::size_t queue_count(VhostId vhost) const;
   // The vhost's number of queues, including hidden partitions and the queues of delayed exchanges.
   std::size_t record_count(VhostId vhost) const;
   std::size_t queue_count(NodeId owner) const;
-  // The footprints of the vhost's exchanges, queues and bindings (footprints.hpp).
+  // Returns the estimated memory of the vhost's exchanges, queues and bindings (footprints.hpp).
   std::size_t footprint_bytes(VhostId vhost) const;
   std::size_t binding_count() const { return bindings_.size(); }
   const std::set<QueueId>& partitioned_queues() const { return partitioned_; }
-  // Each function calls visit(record) for every object, in unspecified order.
+  // The for_each functions call visit(record) for every object of their kind, in unspecified order.
   template <class Visit>
   void for_each_queue(Visit&& visit) const {
     queues_.for_each(visit);
@@ -77,7 +77,7 @@ class Topology {
   void for_each_exchange(VhostId vhost, Visit&& visit) const {
     if (const Names* names = names_of(vhost)) names->exchanges.for_each(visit);
   }
-  // Returns the `count` matching queues with the lowest identities, in that order.
+  // Returns the `count` matching queues with the lowest ids, in ascending order of id.
   std::vector<QueueRecord*> oldest_queues(std::size_t count, const QueueFilter& matches) const;
   // Returns the vhost's `count` oldest queues whose id is at least `from`, including hidden ones.
   std::vector<QueueRecord*> oldest_queues(VhostId vhost, QueueId from, std::size_t count) const;
@@ -86,7 +86,7 @@ class Topology {
 
   // ---- changes ----
 
-  // These insert an object under its id. Requires: the object is new, its vhost exists, and the exchange type is known.
+  // Insert an object under its id. Requires: the object is new, its vhost exists, and the exchange type is known.
   void insert(ExchangeDefinition definition);
   void insert(QueueDefinition definition, PolicyList::Match policy = {});
   Binding& insert(const Endpoints& ends, BindingDefinition definition, std::uint64_t number);
@@ -102,16 +102,16 @@ class Topology {
   // Removes a queue. Hidden partitions are removed with partition 0, and a delayed queue with its exchange; the
   // functions that take a filter never select them on their own.
   void remove(QueueRecord& queue, Changes& changes);
-  // Removes at most `budget` bindings and queues, and subtracts them from `budget`. Returns whether the queue is
-  // deleted.
+  // Removes the queue and its bindings, but at most `budget` objects, and subtracts their number from `budget`. Returns
+  // whether the queue itself was deleted.
   bool remove_within_budget(std::size_t& budget, QueueRecord& queue, Changes& changes);
-  // Removes as many bindings as one command may delete.
+  // Removes as many of the exchange's bindings as one command may delete.
   void remove_some_bindings(Exchange& exchange, Changes& changes);
   void remove_queues(const QueueFilter& matches, Changes& changes);
   // Removes as many matching queues as one command may delete. Returns how many more objects the command may delete.
   std::size_t remove_some_queues(const QueueFilter& matches, Changes& changes);
-  // Removes as many objects as one command may, except the predeclared exchanges. Returns false without any change if
-  // one command may remove the whole vhost.
+  // Removes as many of the vhost's objects as one command may delete, except the predeclared exchanges. Returns false
+  // without any change if one command can remove the whole vhost.
   bool remove_part_of_vhost(VhostId vhost, Changes& changes);
   void remove_transient_exchanges(Changes& changes);
   void remove_vhost(VhostId vhost, Changes& changes);
@@ -127,7 +127,7 @@ class Topology {
     VhostId vhost;
     HashIndex<Exchange*> exchanges;
     HashIndex<QueueRecord*> queues;
-    HashIndex<QueueRecord*> hidden;   // partitions and delayed queues, by identity
+    HashIndex<QueueRecord*> hidden;   // hidden partitions and delayed queues, by id
     std::size_t footprint_bytes = 0;  // memory of these objects and their bindings
   };
   struct ExclusiveOwner {
@@ -142,12 +142,12 @@ class Topology {
   void add_exclusive(QueueRecord& queue);
   void remove_exclusive(QueueRecord& queue);
 
-  HashIndex<std::unique_ptr<Names>> names_;         // by vhost
-  HashIndex<std::unique_ptr<Exchange>> exchanges_;  // by identity
-  HashIndex<std::unique_ptr<QueueRecord>> queues_;  // by identity
-  HashIndex<std::unique_ptr<Binding>> bindings_;    // by all fields
+  HashIndex<std::unique_ptr<Names>> names_;         // the name indexes of each vhost, by vhost id
+  HashIndex<std::unique_ptr<Exchange>> exchanges_;  // all exchanges, by id
+  HashIndex<std::unique_ptr<QueueRecord>> queues_;  // all queues, by id
+  HashIndex<std::unique_ptr<Binding>> bindings_;    // all bindings, hashed by all their fields
   HashIndex<std::unique_ptr<ExclusiveOwner>> exclusive_owners_;
-  std::map<NodeId, std::size_t> queue_counts_;  // queues per owner; no entry: zero
+  std::map<NodeId, std::size_t> queue_counts_;  // the number of queues that each node owns; a missing entry means zero
   std::set<QueueId> partitioned_;
   std::size_t hidden_count_ = 0;
   std::vector<Exchange*> unused_;  // auto-delete exchanges that have lost their last binding

@@ -13,7 +13,8 @@ namespace warren::broker {
 // sampled while the queue is idle.
 class BacklogTrend {
  public:
-  // The earlier sample is between one and two intervals old, unless this object is younger than that.
+  // The sampling interval. The backlog is compared with a sample that is one to two intervals old, unless this object
+  // is younger than that.
   static constexpr Instant kInterval_ms = 15'000;
 
   struct Change {
@@ -21,11 +22,12 @@ class BacklogTrend {
     Instant within_ms = 0;
   };
 
-  // `ready`: the number of ready messages when the queue starts on this shard.
+  // Starts tracking. `ready` is the number of ready messages when the queue starts on this shard.
   explicit BacklogTrend(Instant now = 0, std::uint64_t ready = 0)
       : older_{now, ready}, newer_(older_), ready_(ready), delivered_at_(now) {}
 
-  // Must be called after each change of the queue. `delivered`: the total number of deliveries so far.
+  // Records the number of ready messages, and the total number of deliveries so far. Call it after each change of the
+  // queue.
   void update(Instant now, std::uint64_t ready, std::uint64_t delivered) {
     if (now - newer_.time >= kInterval_ms) [[unlikely]] {
       older_ = earlier_sample(now);
@@ -39,7 +41,7 @@ class BacklogTrend {
     const Sample earlier = earlier_sample(now);
     return {static_cast<std::int64_t>(ready_) - static_cast<std::int64_t>(earlier.ready), now - earlier.time};
   }
-  // The time since the last delivery, or since the beginning if there was none.
+  // Returns the time since the last delivery, or since construction if there was none.
   Instant without_delivery_ms(Instant now) const { return now - delivered_at_; }
 
  private:
@@ -48,8 +50,8 @@ class BacklogTrend {
     std::uint64_t ready = 0;
   };
 
-  // Returns the sample to compare with. No update came more than an interval after newer_, so the current value has
-  // held since then.
+  // Returns the sample to compare the current backlog with. If newer_ is two intervals old, the backlog has not changed
+  // for an interval, because update() would have replaced that sample.
   Sample earlier_sample(Instant now) const {
     if (now - newer_.time < kInterval_ms) return older_;
     return now - newer_.time < 2 * kInterval_ms ? newer_ : Sample{now - kInterval_ms, ready_};

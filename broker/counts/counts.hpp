@@ -9,22 +9,22 @@ namespace warren::broker {
 
 // Message counters of a channel, queue, exchange or vhost, named as in RabbitMQ's `message_stats`.
 struct MessageCounts {
-  std::uint64_t publish = 0;             // received from publishers; of a queue: accepted
-  std::uint64_t publish_confirming = 0;  // part of `publish`: on channels that want confirms
-  std::uint64_t routed = 0;              // copies sent to queues
+  std::uint64_t publish = 0;             // messages received from publishers or, for a queue, accepted by it
+  std::uint64_t publish_confirming = 0;  // the part of `publish` that came from channels in confirm mode
+  std::uint64_t routed = 0;              // messages routed to queues, counted once for each queue
   std::uint64_t confirm = 0;             // publishes confirmed to their publisher
   std::uint64_t return_unroutable = 0;
   std::uint64_t drop_unroutable = 0;
-  std::uint64_t deliver = 0;         // to consumers that ack
-  std::uint64_t deliver_no_ack = 0;  // to no-ack consumers
-  std::uint64_t get = 0;             // by basic.get, with acks
+  std::uint64_t deliver = 0;         // deliveries to consumers with manual acks
+  std::uint64_t deliver_no_ack = 0;  // deliveries to no-ack consumers
+  std::uint64_t get = 0;             // messages fetched by basic.get with manual acks
   std::uint64_t get_no_ack = 0;
   std::uint64_t get_empty = 0;
   std::uint64_t redeliver = 0;  // deliveries marked as redelivered
   std::uint64_t ack = 0;
   std::uint64_t disk_reads = 0;
   std::uint64_t disk_writes = 0;
-  std::uint64_t requeued_again = 0;  // queues only: redelivered messages that clients requeued
+  std::uint64_t requeued_again = 0;  // redelivered messages that clients requeued; counted only for queues
 
   std::uint64_t deliver_get() const { return deliver + deliver_no_ack + get + get_no_ack; }
 
@@ -62,7 +62,7 @@ struct ChurnCounts {
   std::uint64_t closed_for_limit = 0;  // connections closed because of a limit
   std::uint64_t channel_created = 0;
   std::uint64_t channel_closed = 0;
-  std::uint64_t queue_declared = 0;  // successful declarations, of existing queues too
+  std::uint64_t queue_declared = 0;  // successful declarations, including those of existing queues
   std::uint64_t queue_created = 0;
   std::uint64_t queue_deleted = 0;
   std::uint64_t logins_accepted = 0;
@@ -74,7 +74,8 @@ struct MessageSizes {
   static constexpr std::array<std::uint64_t, 8> kLimits_bytes{100,       1'000,      10'000,     100'000,
                                                               1'000'000, 10'000'000, 50'000'000, 100'000'000};
 
-  std::array<std::uint64_t, kLimits_bytes.size() + 1> counts{};  // one per limit, plus one for larger sizes
+  // The number of messages up to each size limit, and then of larger messages.
+  std::array<std::uint64_t, kLimits_bytes.size() + 1> counts{};
   std::uint64_t total_bytes = 0;
 
   void add(std::uint64_t bytes) {
@@ -91,7 +92,7 @@ enum class DeadLetterStrategy : std::uint8_t { disabled, at_most_once, at_least_
 
 // Counters of all queues of a shard.
 struct QueueHostCounts {
-  std::array<std::array<std::uint64_t, 4>, 3> dead{};  // by DeadLetterStrategy and DeathReason
+  std::array<std::array<std::uint64_t, 4>, 3> dead{};  // dead messages, by DeadLetterStrategy and DeathReason
   std::uint64_t dead_confirmed = 0;
   std::uint64_t disk_reads = 0;
   std::uint64_t disk_writes = 0;

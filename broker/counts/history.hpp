@@ -13,7 +13,7 @@
 
 namespace warren::broker {
 
-// The number of an interval since 1970; 0 where no history is kept.
+// A point in time, as the number of kStatsInterval_s periods since 1970; 0 if no history is kept.
 using StatsInterval = std::uint32_t;
 inline constexpr WallSeconds kStatsInterval_s = 5;
 
@@ -30,11 +30,11 @@ inline constexpr std::array<HistoryLevel, 4> kHistoryLevels{{{1, 121}, {12, 61},
 // How much history an object keeps.
 struct Retention {
   std::size_t levels = kHistoryLevels.size();
-  std::size_t samples_max = kHistoryLevels.front().samples_max;  // per history level
+  std::size_t samples_max = kHistoryLevels.front().samples_max;  // the maximum number of samples per history level
 };
 
-// Returns the retention for each of `objects` queues, channels or connections. The more objects there are, the fewer
-// samples each keeps, so that memory stays bounded. Two samples are enough for a rate.
+// Returns how much history each queue, channel or connection keeps when there are `objects` of them. The more objects
+// there are, the fewer samples each keeps, so that memory stays bounded. Two samples are enough for a rate.
 constexpr Retention object_retention(std::size_t objects) {
   constexpr std::size_t kSamplesOfAll = 50'000;
   constexpr std::size_t kSamplesForLevels = 12;
@@ -47,10 +47,11 @@ constexpr Retention object_retention(std::size_t objects) {
 struct SampleTimes {
   static constexpr std::uint32_t kCountMax = 501;
 
-  std::uint64_t newest_s = 0;  // since 1970
+  std::uint64_t newest_s = 0;  // the time of the newest sample, in seconds since 1970
   std::uint32_t step_s = 0;
-  std::uint32_t count = 0;          // 0: no samples are wanted
-  StatsInterval history_start = 0;  // set by the shard; earlier samples repeat the value at this time
+  std::uint32_t count = 0;  // the number of samples wanted, which may be 0
+  // The start of the history, set by the shard; earlier samples repeat the value at this time.
+  StatsInterval history_start = 0;
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -65,7 +66,7 @@ struct SampleTimes {
 template <class Values>
 class Tracked {
  public:
-  // `first`: the interval in which the object was created.
+  // Starts all counters at zero. `first` is the interval in which the object was created.
   explicit Tracked(StatsInterval first = 0) : first_(first), last_(first) {}
 
   Values now = {};
@@ -76,7 +77,7 @@ class Tracked {
       record(interval, retention);
   }
 
-  // Frees the samples. Past values then count as the current ones.
+  // Frees the samples. Queries for past values then return the current values.
   void drop_history() { history_.reset(); }
 
   // Returns the values at the start of an interval. If that sample was dropped, returns the earliest known values after
@@ -93,7 +94,7 @@ class Tracked {
  private:
   struct Sample {
     StatsInterval slot = 0;  // the interval divided by the level's step
-    Values values;           // at the start of the slot
+    Values values;           // the counters at the start of this sample's period
   };
   using History = std::array<std::vector<Sample>, kHistoryLevels.size()>;
 
@@ -122,7 +123,7 @@ class Tracked {
   std::unique_ptr<History> history_;
 };
 
-// Calls visit(interval, level) for each wanted time.
+// Calls visit(interval, level) for each sample time in `times`, where `level` is the history level to read.
 template <class Visit>
 void for_each_sample(const SampleTimes& times, const Visit& visit) {
   if (times.count == 0) return;

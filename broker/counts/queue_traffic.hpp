@@ -14,7 +14,7 @@ struct QueueTraffic {
   Tracked<MessageCounts> counts;
   Tracked<QueueDepth> depth;
   VhostId vhost;
-  std::shared_ptr<Tracked<QueueDepth>> vhost_depth;  // total of all the vhost's queues on this shard
+  std::shared_ptr<Tracked<QueueDepth>> vhost_depth;  // the total depth of the vhost's queues on this shard
   BacklogTrend trend{};
 };
 

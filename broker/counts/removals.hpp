@@ -21,18 +21,18 @@ enum class RemovalReason : std::uint8_t {
   purged,
   queue_deleted,
   queue_expired,
-  queue_auto_deleted,  // also an exclusive queue
+  queue_auto_deleted,  // the queue was an auto-delete or exclusive queue
   queue_gone,          // the message was on its way to a queue that was deleted
 
   // Removals that no user has requested.
   dead_letter_unroutable,
   dead_letter_cycle,
-  dead_letter_unconfirmed,  // sent at most once, and the target queue rejected it or did not answer
+  dead_letter_unconfirmed,  // the dead letter was sent at most once, and its target rejected it or did not answer
   delayed_unroutable,
   damaged,
   unsynced_promotion,   // a mirror that lacks the message has become the owner
-  divergent_discarded,  // its queue does not exist in the winning generation
-  queue_unavailable,    // published without confirms, and the wait for its queue timed out
+  divergent_discarded,  // the message's queue does not exist on the winning side of a split brain
+  queue_unavailable,    // the message was published without confirms, and the wait for its queue timed out
 };
 inline constexpr std::size_t kRemovalReasons = static_cast<std::size_t>(RemovalReason::queue_unavailable) + 1;
 

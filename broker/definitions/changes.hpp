@@ -30,11 +30,11 @@ struct BindingDeleted {
   BindingDefinition binding;
   std::uint64_t number = 0;
 };
-// Reported after the creation of the vhost's predeclared exchanges.
+// A vhost was created. Reported after the creation of its predeclared exchanges.
 struct VhostCreated {
   VhostId vhost;
 };
-// Reported after the deletion of everything in the vhost.
+// A vhost was deleted. Reported after the deletion of everything in it.
 struct VhostDeleted {
   VhostDefinition vhost;
 };
@@ -45,7 +45,7 @@ struct UserChanged {
   bool password_changed = false;
   bool tags_changed = false;
 };
-// Reported after the deletion of the user's permissions.
+// A user was deleted. Reported after the deletion of the user's permissions.
 struct UserDeleted {
   std::string name;
 };
@@ -53,7 +53,7 @@ struct PermissionSet {
   VhostId vhost;
   std::string user;
 };
-// Also reported when the user or the vhost is deleted.
+// A user's permissions in a vhost were cleared. Also reported when the user or the vhost is deleted.
 struct PermissionCleared {
   VhostId vhost;
   std::string user;
@@ -64,7 +64,7 @@ struct TopicPermissionSet {
   std::string user;
   std::string exchange;
 };
-// Also reported when the user or the vhost is deleted.
+// A user's topic permission was cleared. Also reported when the user or the vhost is deleted.
 struct TopicPermissionCleared {
   VhostId vhost;
   std::string user;
@@ -80,12 +80,12 @@ struct UserLimitsChanged {
   std::string name;
 };
 struct ParameterSet {
-  VhostId vhost;  // none: a global parameter
+  VhostId vhost;  // the parameter's vhost; zero for a global parameter
   std::string component;
   std::string name;
   bool is_progress = false;  // only the parameter's progress has changed
 };
-// Also reported when the vhost is deleted.
+// A runtime parameter was cleared. Also reported when its vhost is deleted.
 struct ParameterCleared {
   VhostId vhost;
   std::string component;
@@ -95,12 +95,12 @@ struct ParameterCleared {
 struct NodeAdded {
   NodeId node;
 };
-// Reported before the changes that the node's start causes.
+// A node was marked as running. Reported before the changes that this causes.
 struct NodeWentUp {
   NodeId node;
   bool restarted = false;  // the node ran another process before
 };
-// Reported before the changes that the node's absence causes.
+// A node was marked as down. Reported before the changes that this causes.
 struct NodeWentDown {
   NodeId node;
 };
@@ -108,7 +108,7 @@ struct NodeWentDown {
 struct NodeEnded {
   NodeId node;
 };
-// Reported after the changes that the node's removal causes.
+// A node was removed from the cluster. Reported after the changes that this causes.
 struct NodeRemoved {
   NodeDefinition node;
 };
@@ -116,35 +116,36 @@ struct NodeRemoved {
 struct NodeLeaving {
   NodeId node;
 };
-// Draining started or stopped.
+// A node has started or stopped draining.
 struct NodeDraining {
   NodeId node;
 };
-// NodeDefinition::decommissioning changed.
+// A node's decommission has begun or was cancelled.
 struct NodeDecommissioning {
   NodeId node;
 };
-// NodeDefinition::health changed. Precedes the changes that it causes.
+// A node's health has changed. Reported before the changes that this causes.
 struct NodeHealthChanged {
   NodeId node;
 };
 struct ClusterNameChanged {};
 // A rebalance has begun or ended.
 struct RebalanceChanged {};
-// Effective policies in the vhost may have changed.
+// A policy was created or replaced, so effective policies in the vhost may have changed.
 struct PolicySet {
   VhostId vhost;
   PolicyKind kind = PolicyKind::user;
   std::string name;
 };
-// Effective policies in the vhost may have changed. Also reported when the vhost is deleted.
+// A policy was deleted, so effective policies in the vhost may have changed. Also reported when the vhost is deleted.
 struct PolicyCleared {
   VhostId vhost;
   PolicyKind kind = PolicyKind::user;
   std::string name;
 };
 
-// A new epoch began. If `from` equals `to`, another process of that node owns the queue now.
+// A queue has begun a new epoch, with `to` as its owner. If `from` equals `to`, another process of that node owns the
+// queue now.
 struct OwnerChanged {
   QueueId queue;
   NodeId from;
@@ -153,10 +154,10 @@ struct OwnerChanged {
   // The last complete replica has left the cluster with `from`. The queue continues, but without its messages.
   bool has_lost_all_replicas = false;
 };
-// The mirrors, the in-sync set, `syncing`, `group`, `move` or the type changed. May accompany OwnerChanged.
+// A queue's mirrors, in-sync set, `syncing`, `group`, `move` or type changed. May accompany OwnerChanged.
 struct MirrorsChanged {
   QueueId queue;
-  // The values before the change.
+  // The queue's mirrors, in-sync set and `syncing` flag before the change.
   std::vector<NodeId> mirrors = {};
   std::vector<NodeId> in_sync = {};
   bool syncing = false;
@@ -164,22 +165,23 @@ struct MirrorsChanged {
   bool has_new_type = false;  // ConvertQueue has changed the type
 };
 
-// VhostDefinition::reassign_from changed.
+// The vhost's pending reassignment of mirrors (VhostDefinition::reassign_from) has begun, advanced or ended.
 struct ReassignmentChanged {
   VhostId vhost;
 };
 
-// VhostDefinition::conditionally_deleted changed. Follows the deletion of the queue.
+// A queue that was deleted as empty or unused was added to VhostDefinition::conditionally_deleted. Follows the deletion
+// of the queue.
 struct ConditionalDeletionRecorded {
   VhostId vhost;
 };
 
-// The Partitioning of partition 0 changed. Follows the creation of new partitions.
+// A queue's Partitioning, which partition 0 stores, changed. Follows the creation of new partitions.
 struct PartitionsChanged {
   QueueId queue;
 };
 
-// The arguments or the controls of a queue or partition changed.
+// The arguments or the QueueControls (such as the pause state) of a queue or partition changed.
 struct QueueUpdated {
   QueueId queue;
 };

@@ -40,7 +40,7 @@ struct PutUser {
 // Changes the password of an existing user.
 struct SetPassword {
   std::string user;
-  std::string password_hash;  // empty: no password matches
+  std::string password_hash;  // the new hash; if empty, no password matches
 };
 
 struct SetUserTags {
@@ -76,10 +76,10 @@ struct SetTopicPermission {
 struct ClearTopicPermission {
   std::string vhost;
   std::string user;
-  std::string exchange;  // empty: all
+  std::string exchange;  // the exchange whose permission is cleared; if empty, all exchanges
 };
 
-// Replaces all limits. Existing connections and queues stay.
+// Replaces all limits of a vhost. Existing connections and queues stay.
 struct SetVhostLimits {
   std::string vhost;
   VhostLimits limits;
@@ -90,7 +90,7 @@ struct SetVhostMetadata {
   VhostMetadata metadata;
 };
 
-// Replaces all limits. Existing connections and channels stay.
+// Replaces all limits of a user. Existing connections and channels stay.
 struct SetUserLimits {
   std::string user;
   UserLimits limits;
@@ -104,11 +104,11 @@ struct EndLogin {
 
 // Creates or replaces a parameter.
 struct SetParameter {
-  std::string vhost;      // empty: a global parameter
-  std::string component;  // empty for a global parameter
+  std::string vhost;      // the parameter's vhost; empty for a global parameter
+  std::string component;  // the component, such as "shovel"; empty for a global parameter
   std::string name;
-  std::string value;     // JSON
-  std::uint64_t id = 0;  // see ParameterDefinition. Passing the current id keeps the progress
+  std::string value;     // the value as JSON
+  std::uint64_t id = 0;  // the new ParameterDefinition::id; passing the current id keeps the stored progress
   std::string author = {};
 };
 
@@ -118,8 +118,8 @@ struct SetProgress {
   std::string component;
   std::string name;
   std::uint64_t id = 0;
-  std::vector<ProgressMark> marks = {};  // replace those of the same names
-  bool is_finished = false;              // deletes the parameter
+  std::vector<ProgressMark> marks = {};  // these replace the stored marks with the same names
+  bool is_finished = false;              // the work is complete, so the command deletes the parameter
 };
 
 struct ClearParameter {
@@ -128,7 +128,7 @@ struct ClearParameter {
   std::string name;
 };
 
-// The catalog ignores the exchange's id and assigns one.
+// Declares an exchange. The catalog ignores the id in the definition, and assigns a new id.
 struct DeclareExchange {
   ExchangeDefinition exchange;
 };
@@ -139,7 +139,8 @@ struct DeleteExchange {
   bool if_unused = false;
 };
 
-// The catalog ignores the queue's id and assigns one. Partitioning::count, unless zero, overrides arguments and policy.
+// Declares a queue. The catalog ignores the id in the definition, and assigns a new id. A nonzero Partitioning::count
+// overrides the partition count from the arguments and the policy.
 struct DeclareQueue {
   QueueDefinition queue;
 };
@@ -148,8 +149,9 @@ struct DeclareQueue {
 // partitioned queue, which has several owners. It names the queue's id, so that a later queue of the same name is safe.
 struct DeleteQueue {
   QueueId queue;
-  // For if-unused and if-empty of a partitioned queue: its agreement_fingerprint() from before the partitions were
-  // asked. The command fails if the queue has a different fingerprint by now. Zero: the deletion has no condition.
+  // For an if-unused or if-empty deletion of a partitioned queue, its agreement_fingerprint() from before the
+  // partitions were asked to agree. The command fails if the fingerprint has changed since. Zero for an unconditional
+  // deletion.
   std::uint64_t agreed_under = 0;
 };
 
@@ -165,7 +167,7 @@ struct DeleteOwnedQueue {
   QueueRef decided_in() const { return queue; }
 };
 
-// Cleans up after a connection.
+// Deletes the exclusive queues of a connection that has ended.
 struct DeleteExclusiveQueues {
   SessionRef owner;
 };
@@ -183,16 +185,18 @@ struct Unbind {
   Bind binding;
 };
 
-// Adds a member that has not started yet. Changes nothing if the cluster has this member already and it never started.
-// Fails if that member has another kind or has run, unless `replaces` names its last process and it is down.
+// Adds a node that has not started yet to the cluster. Has no effect if it is already a member and has never started.
+// Fails if the existing member is of another NodeKind. Also fails if that member has run before, unless it is down and
+// `replaces` names its last process.
 struct AddNode {
   std::string name;
   NodeKind kind = NodeKind::none;
   std::string host;
   std::uint16_t cluster_port = 0;
-  // Incarnation of the last process of a member that has lost its data: the new member replaces that one. Zero: none.
+  // To replace a member that has lost its data, the incarnation (process identity) of its last process; otherwise zero.
   std::uint64_t replaces = 0;
-  FeatureLevel feature_level = kFirstFeatureLevel;  // the node's own level; fails if below the committed one
+  // The node's own level; the command fails if it is below the committed level.
+  FeatureLevel feature_level = kFirstFeatureLevel;
 };
 
 // Marks a node as running and serving clients. If its incarnation is new, the transient state of the previous process
@@ -204,26 +208,30 @@ struct NodeUp {
   std::uint16_t cluster_port = 0;
   // The highest epoch of the messages that the node holds from another generation, or none if all were reported.
   Epoch last_epoch = {};
-  FeatureLevel feature_level = kFirstFeatureLevel;  // the node's own level; fails if below the committed one
+  // The node's own level; the command fails if it is below the committed level.
+  FeatureLevel feature_level = kFirstFeatureLevel;
   std::string zone = {};
 };
 
-// The process with this incarnation has ended or is unreachable. No effect if the node runs another process.
+// Marks a node as down, because its process with this incarnation has ended or is unreachable. Has no effect if the
+// node runs another process.
 struct NodeDown {
   NodeId node;
   std::uint64_t incarnation = 0;
   bool orderly = false;  // the node announced its shutdown
-  // The process may still run. Its transient and exclusive queues stay until a NodeDown without this flag, or until
-  // another process of the node starts.
+  // Whether the process may still be running. If so, its transient and exclusive queues stay until a NodeDown without
+  // this flag, or until another process of the node starts.
   bool may_return = false;
 };
 
 // Removes the node from the cluster and deletes its queues, the durable ones included.
 struct RemoveNode {
   NodeId node;
-  // The last process that the sender knew. Fails if the node has started another one since. Zero: not checked.
+  // Identifies the node's last process that the sender knew. The command fails if the node has started another process
+  // since. Zero disables this check.
   std::uint64_t incarnation = 0;
-  // The last step of a decommission. Fails if that was cancelled, or if a queue or the cluster still needs the node.
+  // Marks the command as the last step of a decommission. It then fails if the decommission was cancelled, or if a
+  // queue or the cluster still needs the node.
   bool if_decommissioned = false;
 };
 
@@ -231,12 +239,14 @@ struct RemoveNode {
 struct SetDraining {
   NodeId node;
   bool draining = false;
-  std::uint64_t incarnation = 0;   // fails if the node runs another process; zero: not checked
-  bool if_decommissioned = false;  // as in RemoveNode
+  // The process to drain; the command fails if the node runs another; zero disables this check.
+  std::uint64_t incarnation = 0;
+  // Fail if the node's decommission was cancelled, or if a queue or the cluster still needs the node.
+  bool if_decommissioned = false;
 };
 
-// Begins a decommission, which the planner carries out; or cancels it, and the moves from that node. Cancelling also
-// ends the draining, which is its last step. Fails if no other disc node would stay.
+// Begins or cancels the decommission of a node, which the placement planner carries out. Cancelling also cancels the
+// queue moves from that node and ends its draining. Fails if no other disc node would remain.
 struct SetDecommissioning {
   NodeId node;
   bool on = false;
@@ -258,7 +268,7 @@ struct SetClusterName {
 // Creates or replaces a policy.
 struct SetPolicy {
   std::string vhost;
-  PolicyDefinition policy;  // `vhost` in it is ignored
+  PolicyDefinition policy;  // the policy; its `vhost` field is ignored
 };
 
 struct ClearPolicy {
@@ -273,27 +283,28 @@ struct ClearPolicy {
 struct SetInSync {
   QueueId queue;
   Epoch epoch;
-  std::uint64_t mirrors_version =
-      0;  // QueueDefinition::mirrors_version as known to the owner; no effect if the mirrors have changed since
+  // The QueueDefinition::mirrors_version that the owner knows; the command has no effect if it has changed.
+  std::uint64_t mirrors_version = 0;
   NodeId node;
   bool in_sync = false;
 
   QueueRef decided_in() const { return {queue, epoch}; }
 };
 
-// Completes one of the changes in QueueDefinition::group. The owner proposes it when a majority of the resulting
-// members holds every confirmed message.
+// Completes one of the pending membership changes in QueueDefinition::group. The owner proposes it when a majority of
+// the resulting members holds every confirmed message.
 struct ChangeMembers {
   enum class Kind : std::uint8_t {
     add,           // the joining node becomes a member, and takes a vacant seat if there is one
     remove,        // the leaving node loses its replica
-    remove_seats,  // the vacant seats stop counting
+    remove_seats,  // members that were lost with their data (vacant seats) stop counting for the majority
   };
 
   QueueRef queue;
-  std::uint64_t mirrors_version = 0;  // as in SetInSync
+  // The QueueDefinition::mirrors_version that the owner knows; the command has no effect if it has changed.
+  std::uint64_t mirrors_version = 0;
   Kind kind = Kind::add;
-  NodeId node = {};  // none for remove_seats
+  NodeId node = {};  // the joining or leaving node; none for remove_seats
 
   QueueRef decided_in() const { return queue; }
 };
@@ -302,25 +313,27 @@ struct ChangeMembers {
 // serves. A serving owner removes those that it no longer needs. Requires: the feature kRetainedReplicas.
 struct SetRetained {
   QueueRef queue;
-  std::uint64_t mirrors_version = 0;  // as in SetInSync
+  // The QueueDefinition::mirrors_version that the owner knows; the command has no effect if it has changed.
+  std::uint64_t mirrors_version = 0;
   RetainedReplicas replicas = {};
 
   QueueRef decided_in() const { return queue; }
 };
 
-// Makes an in-sync mirror the owner, and the owner of that epoch a mirror. Operators propose it too, so in another
-// epoch it fails with a reason. The fields are the stored form; use the named constructors.
+// Makes an in-sync mirror the queue's owner, and the former owner a mirror. Operators propose it too, so it fails with
+// an error if the queue's epoch has changed. The fields are the stored form; use the named constructors.
 struct TransferOwner {
   QueueId queue;
   Epoch epoch;
   NodeId to;
   bool is_conceded = false;
 
-  // A planned move. Requires: `mirror` is in sync.
+  // Returns a command for a planned transfer of the queue to `mirror`. Requires: `mirror` is in sync.
   static TransferOwner to_mirror(QueueRef queue, NodeId mirror) { return {queue.id, queue.epoch, mirror, false}; }
-  // The owner has lost its election to `winner`, which need not be in sync. The former owner leaves the in-sync set.
+  // Returns a command by which the owner passes the queue to the winner of its election, which need not be in sync. The
+  // former owner leaves the in-sync set.
   static TransferOwner concession(QueueRef queue, NodeId winner) { return {queue.id, queue.epoch, winner, true}; }
-  // The owner stays, and begins a new epoch with another election.
+  // Returns a command that keeps the owner, but begins a new epoch with another election.
   static TransferOwner new_epoch(QueueRef queue) { return {queue.id, queue.epoch, NodeId(), true}; }
 
   QueueRef decided_in() const { return {queue, epoch}; }
@@ -332,14 +345,14 @@ struct SyncMirrors {
   bool on = false;
 };
 
-// Gives a part of the vhost's queues the mirrors and partitions that the policies want. No effect unless `from` is the
-// vhost's reassign_from. The proposer chooses where the part ends, so that the result does not depend on the work that
-// each node counts.
+// Gives the vhost's queues with ids `from` to `through` the mirrors and partitions that their policies want. Has no
+// effect unless `from` is the vhost's reassign_from. The proposer chooses `through`, so that the result does not depend
+// on the work that each node counts.
 struct ReassignMirrors {
   VhostId vhost;
   QueueId from;
   QueueId through;
-  bool is_vhost_full = false;  // as the proposer's vhost_definitions_max says; no partition is added
+  bool is_vhost_full = false;  // the vhost has reached the proposer's vhost_definitions_max, so no partition is added
 };
 
 // Changes the number of partitions of a queue, or partitions an ordinary one.
@@ -355,8 +368,9 @@ struct MoveSlots {
   PartitionNumber to = 0;
 };
 
-// Proposed by the source of a hand-over when it has no more messages of the slots, and accepts none. No effect if
-// another epoch or process owns the source by now, because that one may have accepted some.
+// Ends a hand-over of slots. The old partition (`source`) proposes it when it holds no more messages of these slots and
+// accepts none. Has no effect if another epoch or process owns that partition by now, because the new owner may have
+// accepted such messages.
 struct EndHandOver {
   static constexpr std::size_t kBusyMax = 64;
 
@@ -368,8 +382,8 @@ struct EndHandOver {
   QueueRef decided_in() const { return source; }
 };
 
-// Proposed by a partition that has agreed to the deletion of its queue, and has received a publish or a consumer since.
-// It ends the agreements of all partitions, so a DeleteQueue that relies on them fails if it comes later in the log.
+// Withdraws the agreement of all partitions to delete their queue, so that a later DeleteQueue that relies on it fails.
+// A partition proposes it if it has received a publish or a consumer since it agreed.
 struct VetoDeletion {
   QueueRef partition;
 
@@ -385,14 +399,14 @@ struct MoveQueue {
   std::optional<std::uint64_t> planned_for = {};
 };
 
-// Starts a rebalance. Fails while one with another scope is running, and has no effect if one with this scope is.
+// Starts a rebalance. If a rebalance is running, this has no effect if the scopes are equal, and fails otherwise.
 struct StartRebalance {
   RebalanceScope scope;
-  std::vector<QueueId> large_queues = {};  // see RebalanceDefinition
+  std::vector<QueueId> large_queues = {};  // queues to move only as a last resort, in this order
 };
 
 struct EndRebalance {
-  // The planner has finished the rebalance that began at this revision. If none, an operator cancels the current
+  // The revision at which the rebalance that has now finished began. Zero if an operator is cancelling the current
   // rebalance and all moves in progress.
   Revision finished = {};
 };
@@ -403,7 +417,8 @@ struct SetMember {
   QueueId queue;
   NodeId node;
   bool is_member = false;
-  bool joins_again = false;  // with is_member: a mirror stops counting until it is in sync again
+  // With is_member, an existing member stops counting for the majority until it is in sync again.
+  bool joins_again = false;
 };
 
 // Turns a classic queue into a quorum queue or back, with all its partitions. Messages and consumers stay.
@@ -422,7 +437,7 @@ struct UpdateQueue {
 // time.
 struct SetPaused {
   QueueId queue;
-  std::uint64_t since_s = 0;  // seconds since 1970; zero: resumes the queue
+  std::uint64_t since_s = 0;  // the time of the pause in seconds since 1970; zero resumes the queue
 };
 
 using CommandVariant =

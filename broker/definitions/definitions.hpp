@@ -19,7 +19,7 @@
 
 namespace warren::broker {
 
-// The internal exchange to which the broker publishes events about definitions.
+// The vhost and name of the internal exchange to which the broker publishes events about definitions.
 inline constexpr std::string_view kEventVhost = "/";
 inline constexpr std::string_view kEventExchange = "amq.rabbitmq.event";
 
@@ -40,23 +40,24 @@ enum class NodeHealth : std::uint8_t {
 
 struct NodeDefinition {
   NodeId id;
-  std::string name;  // "w1@localhost"
+  std::string name;  // the node name, such as "w1@localhost"
   NodeKind kind = NodeKind::disc;
-  std::string host;  // address of its cluster port
+  std::string host;  // the host on which the node's cluster port listens
   std::uint16_t cluster_port = 0;
-  std::uint64_t incarnation = 0;  // identifies the last known process; zero: not started yet
-  bool running = false;           // according to the controller, not to this node
+  std::uint64_t incarnation = 0;  // identifies the node's last known process; zero if it has never started
+  bool running = false;           // whether the controller has marked the node as running, whatever this node observes
   bool draining = false;
   std::uint64_t down_count = 0;  // how often the node was marked down
-  // The node is down, but its process may still run: its transient and exclusive queues are kept.
+  // Whether the node is down but its process may still be running, so that its transient and exclusive queues are kept.
   bool may_return = false;
-  FeatureLevel feature_level = kFirstFeatureLevel;  // as last announced; never below the committed level
-  // Set while the node is being removed from its mirrored queues in parts. It counts as running until the last part
-  // marks it down, so clients of the remaining queues wait as they do before a failure is detected.
+  // The level that the node last announced; never below the committed level.
+  FeatureLevel feature_level = kFirstFeatureLevel;
+  // Why the node is being removed from its mirrored queues over several commands, or `none`. It counts as running until
+  // the last command marks it down, so clients of the remaining queues wait as they do before a failure is detected.
   NodeExit leaving = NodeExit::none;
-  NodeHealth health = NodeHealth::healthy;  // applies to the process with `incarnation`
-  // Nodes of one zone may fail together, so the replicas of a queue go to different zones. A node with an empty zone is
-  // a zone of its own.
+  NodeHealth health = NodeHealth::healthy;  // the health of the process that `incarnation` identifies
+  // The name of the node's zone. Nodes in one zone may fail together, so the replicas of a queue go to different zones.
+  // A node with an empty zone name forms a zone of its own.
   std::string zone = {};
   // The node is moving all its replicas to other nodes, and will then be removed. Unlike `draining`, this survives a
   // restart.
@@ -78,9 +79,9 @@ struct VhostLimits {
 };
 
 struct VhostMetadata {
-  std::string description = {};  // for operators and their tools, like the tags
+  std::string description = {};  // free text for operators and their tools
   std::vector<std::string> tags = {};
-  std::string default_queue_type = {};  // for queues declared without x-queue-type; see default_type_of()
+  std::string default_queue_type = {};  // the type of queues declared without x-queue-type; see default_type_of()
   bool tracing = false;                 // messages are copied to the exchange amq.rabbitmq.trace
   bool is_protected = false;            // the vhost cannot be deleted
   friend bool operator==(const VhostMetadata&, const VhostMetadata&) = default;
@@ -91,10 +92,11 @@ struct VhostDefinition {
   std::string name;
   VhostLimits limits = {};
   VhostMetadata metadata = {};
-  // The queues from this id on may not yet have the mirrors that their policies want (ReassignMirrors). None if no
-  // reassignment is pending.
+  // The lowest id of the queues that may not yet have the mirrors that their policies want (ReassignMirrors). Zero if
+  // no reassignment is pending.
   QueueId reassign_from = {};
-  // Only for nodes of the previous release (broker/catalog/previous_release.hpp); ascending.
+  // The queues that were deleted as empty or unused, in ascending order of id. Only nodes of the previous release read
+  // this list (broker/catalog/previous_release.hpp).
   std::vector<QueueId> conditionally_deleted = {};
 
   static constexpr std::size_t kConditionallyDeletedMax = 256;
@@ -109,7 +111,7 @@ struct UserLimits {
 
 struct UserDefinition {
   std::string name;
-  std::string password_hash;  // see base/password; empty matches no password
+  std::string password_hash;  // the salted hash (base/password); if empty, no password matches
   std::vector<std::string> tags;
   UserLimits limits = {};
   // The management UI sessions that the user has logged out of, identified by their expiry times in ascending order. If
@@ -135,18 +137,19 @@ struct ProgressMark {
   }
 };
 
-// A setting that the broker stores for other programs and for its own components. Policies and limits of vhosts are not
-// stored as parameters, though RabbitMQ's definitions contain them as such.
+// A runtime parameter: a setting that the broker stores for other programs and for its own components. Policies and
+// vhost limits are not stored as parameters, although RabbitMQ's definitions contain them as such.
 struct ParameterDefinition {
-  VhostId vhost;          // none: a global parameter
-  std::string component;  // "shovel"; empty for a global parameter
+  VhostId vhost;          // the parameter's vhost; zero for a global parameter
+  std::string component;  // the component, such as "shovel"; empty for a global parameter
   std::string name;
-  std::string value;  // JSON
+  std::string value;  // the value as JSON
   // The remaining fields apply only to parameters that the `shovel` module runs.
-  std::uint64_t id =
-      0;  // distinguishes it from former parameters of this name; zero: it was not checked, and never runs
-  std::string author = {};                  // the user whose permissions apply; empty: an operator
-  std::vector<ProgressMark> progress = {};  // ordered by name
+
+  // Distinguishes this parameter from earlier ones of the same name; zero if it was not validated and never runs.
+  std::uint64_t id = 0;
+  std::string author = {};                  // the user whose permissions apply; empty for an operator
+  std::vector<ProgressMark> progress = {};  // the progress that the shovel or migration has saved, ordered by name
 };
 
 // The vhost of a new cluster, and its administrator.
@@ -161,7 +164,8 @@ struct FirstUser {
   std::string read = ".*";
 };
 
-// Three regular expressions for resource names. A user without this record cannot access the vhost.
+// A user's permissions in a vhost, as three regular expressions for resource names. A user without this record cannot
+// access the vhost.
 struct PermissionDefinition {
   VhostId vhost;
   std::string user;
@@ -170,8 +174,8 @@ struct PermissionDefinition {
   std::string read;
 };
 
-// Two regular expressions for routing keys of one topic exchange. Without this record all keys are allowed. The
-// exchange need not exist.
+// A user's permissions for one topic exchange, as two regular expressions for routing keys. Without this record, all
+// keys are allowed. The exchange need not exist.
 struct TopicPermissionDefinition {
   VhostId vhost;
   std::string user;
@@ -205,39 +209,39 @@ struct EpochHistory {
 // A partitioned queue consists of ordinary queues with the same name, its partitions (decision 61). Partition 0 owns
 // the bindings, and is the only one that a lookup by name finds.
 struct Partitioning {
-  QueueId first = {};  // partition 0; none: the queue is not partitioned
+  QueueId first = {};  // the id of partition 0; zero if the queue is not partitioned
   PartitionNumber number = 0;
 
   // This field and the following ones are set only in partition 0. `count` is the number of partitions in use.
   // Partitions from this number on are retired: they get no slots, but keep their messages.
   PartitionNumber count = 0;
-  PartitionNumber policy_count = 0;           // the last value of the policy key that took effect
-  std::vector<QueueId> partitions = {};       // by number; the list never gets shorter
-  std::shared_ptr<const SlotMap> slots = {};  // refers only to `partitions`
+  PartitionNumber policy_count = 0;      // the last `partitions` value from a policy that took effect
+  std::vector<QueueId> partitions = {};  // the id of each partition, by partition number; the list never gets shorter
+  std::shared_ptr<const SlotMap> slots = {};  // maps each slot to one of `partitions`
   std::uint64_t vetoes = 0;                   // the number of VetoDeletion commands that were applied
 };
 
 // The wanted number of members of a queue, and the changes that are in progress (assignment/members.hpp).
 struct MemberGroup {
   std::vector<NodeId> joining = {};  // mirrors that become members once they are in sync; until then they do not count
-  // Members that leave once a majority of the rest holds everything; never all members.
+  // The members that will leave once a majority of the others holds every confirmed message; never all members.
   std::vector<NodeId> leaving = {};
-  // Members that are gone with their data. They count for the majority until the owner has made sure that the rest has
-  // every confirmed message.
+  // The number of members that were lost with their data. They count for the majority until the owner has made sure
+  // that the remaining members hold every confirmed message.
   std::uint8_t vacant_seats = 0;
-  bool is_converted = false;  // the queue has had another type, which clients may still declare
-  // The number of members that the planner restores; zero: kDefaultGroupSize. In DeclareQueue an argument overrides it,
-  // and zero means the default of the type.
+  bool is_converted = false;  // the queue was converted from another type, which clients may still declare
+  // The number of members that the placement planner maintains; zero means kDefaultGroupSize. In DeclareQueue, a queue
+  // argument overrides this value, and zero means the default of the queue type.
   std::uint8_t wanted_size = 0;
-  // It is a quorum queue only because of default_queue_type, so its application may expect a classic one.
+  // Whether the queue is a quorum queue only because of default_queue_type, so that clients may expect a classic queue.
   bool has_default_type = false;
   friend bool operator==(const MemberGroup&, const MemberGroup&) = default;
 };
 
 // A pending change of a queue's nodes, which must wait for replication (assignment/moves.hpp).
 struct QueueMove {
-  NodeId to = {};           // gets a replica, unless it has one; none: the queue does not move
-  NodeId from = {};         // loses its replica when `to` is in sync; none: no node does
+  NodeId to = {};           // the destination, which gets a replica unless it has one; none if the queue is not moving
+  NodeId from = {};         // the node that loses its replica when `to` is in sync, if any
   bool takes_over = false;  // `to` becomes the owner when it is in sync
   friend bool operator==(const QueueMove&, const QueueMove&) = default;
 };
@@ -247,16 +251,16 @@ struct QueueMove {
 struct UnmergedReplica {
   static constexpr std::size_t kGapsMax = 16;
 
-  // A replica's last batch, as in broker::ReplicaVersion.
+  // The last replication batch of the election's winner, with the same fields as broker::ReplicaVersion.
   struct WinnerVersion {
-    Epoch epoch;  // not zero
+    Epoch epoch;  // the epoch of the batch; never zero
     std::uint64_t batch = 0;
     friend bool operator==(const WinnerVersion&, const WinnerVersion&) = default;
   };
 
   NodeId node;
-  // The winner's version. Only a replica with a higher version can hold more than the winner. None if the winner was
-  // damaged or had no version, so that any replica can.
+  // The replica version of the election's winner. Only a replica with a higher version can hold messages that the
+  // winner lacks. Nullopt if the winner was damaged or had no version, in which case any replica can.
   std::optional<WinnerVersion> version = {};
   // The first and the last position of each range that the winner lacked, ascending. Not empty.
   std::vector<Position> gaps = {};
@@ -267,11 +271,12 @@ struct UnmergedReplica {
 // replica is released only by an owner that has won its election, or by the removal of its node. Empty without the
 // feature kRetainedReplicas.
 struct RetainedReplicas {
-  // The nodes that have lost their place as a mirror or as the owner of a classic queue, and have not regained one.
+  // The nodes that were a mirror or the owner of this classic queue, and are now neither.
   std::vector<NodeId> former_mirrors = {};
-  std::vector<UnmergedReplica> unmerged = {};  // nodes in any role, each at most once
-  // Absent nodes for which an election or a chunk repair has waited because of damage. Together with `unmerged`, at
-  // most limits::kNodesMax.
+  // The replicas that an owner must still merge, on nodes in any role; each node at most once.
+  std::vector<UnmergedReplica> unmerged = {};
+  // The absent nodes for which an election or a chunk repair has waited because of damage. This list and `unmerged`
+  // together contain at most limits::kNodesMax entries.
   std::vector<NodeId> awaited = {};
   friend bool operator==(const RetainedReplicas&, const RetainedReplicas&) = default;
 
@@ -281,10 +286,10 @@ struct RetainedReplicas {
     const auto found = std::ranges::find(unmerged, node, &UnmergedReplica::node);
     return found == unmerged.end() ? nullptr : &*found;
   }
-  // A replica is *protected* while it is unmerged or awaited: no owner replicates to it.
+  // Whether the node's replica is *protected*: it is listed in `unmerged` or `awaited`, so no owner replicates to it.
   bool is_protected(NodeId node) const { return find_unmerged(node) != nullptr || contains(awaited, node); }
   bool has_protected() const { return !unmerged.empty() || !awaited.empty(); }
-  // Returns the nodes with protected replicas, each once, those in `unmerged` first.
+  // Returns the nodes that are listed in `unmerged` and then those in `awaited`, each node once.
   std::vector<NodeId> protected_nodes() const {
     std::vector<NodeId> nodes;
     for (const UnmergedReplica& replica : unmerged) nodes.push_back(replica.node);
@@ -297,8 +302,9 @@ struct RetainedReplicas {
 
 // What operators have done to a queue since its declaration. All partitions of a queue have the same values.
 struct QueueControls {
-  std::uint64_t paused_at_s = 0;  // seconds since 1970; zero: the queue is not paused
-  // The values that UpdateQueue has replaced, which clients may still declare (broker/queue/former_arguments.hpp).
+  std::uint64_t paused_at_s = 0;  // when the queue was paused, in seconds since 1970; zero if it is not paused
+  // The argument values that UpdateQueue has replaced, which clients may still declare
+  // (broker/queue/former_arguments.hpp).
   amqp::Table former_arguments = {};
   friend bool operator==(const QueueControls&, const QueueControls&) = default;
 };
@@ -309,16 +315,17 @@ struct QueueDefinition {
   std::string name;
   bool durable = false;
   bool auto_delete = false;
-  SessionRef exclusive_owner;  // none: not exclusive
+  SessionRef exclusive_owner;  // the session that owns an exclusive queue; none for other queues
   amqp::Table arguments;
   NodeId owner;
   ShardIndex declared_on = 0;           // shard of the declaring session; the owner uses the same shard
   QueueType type = QueueType::classic;  // set by the declaration, and changed only by ConvertQueue
   bool syncing = false;                 // an operator has requested that mirrors get the old messages they lack
-  // `arguments` is incomplete, because the definition comes from the manifest of a ram node that had no replica of the
-  // queue, or ran version 0.6.0 or older. Never true in the cluster's catalog.
+  // Whether `arguments` is incomplete, because the definition comes from the manifest of a ram node that held no
+  // replica of the queue, or ran version 0.6.0 or older. Never true in the cluster's catalog.
   bool lacks_arguments = false;
-  // Oldest first, without the owner. Only running nodes, unless the owner is down or the queue has members.
+  // The nodes with a mirror, oldest first, excluding the owner. All are running, unless the owner is down or the queue
+  // has members.
   std::vector<NodeId> mirrors = {};
   // The in-sync mirrors, in the order in which they joined. For a classic queue, these hold every confirmed message.
   // For a queue with members, these have caught up and follow closely, which makes them good candidates but guarantees
@@ -328,7 +335,7 @@ struct QueueDefinition {
   // The last epoch in which a classic queue lost all its mirrors, or zero. The mirrors dropped their replicas then, so
   // their answers to an election of that epoch may be outdated.
   Epoch unmirrored_epoch = {};
-  QueueMove move = {};  // both `to` and `from` hold replicas
+  QueueMove move = {};  // the move in progress, if any; both its `to` and `from` hold replicas
   Sparse<EpochHistory> history = {};
   Sparse<Partitioning> partitioning = {};
   Sparse<MemberGroup> group = {};
@@ -361,8 +368,8 @@ struct QueueDefinition {
 
 // The queues that a rebalance spreads over the nodes.
 struct RebalanceScope {
-  std::optional<QueueType> type = {};  // none: all
-  std::string vhost_pattern = {};      // regular expressions; an empty one matches every name
+  std::optional<QueueType> type = {};  // the type of the queues to rebalance; nullopt for all types
+  std::string vhost_pattern = {};      // regular expressions for vhost and queue names; an empty pattern matches all
   std::string queue_pattern = {};
   bool keeps_replicas = false;  // only owners change, so no messages are copied
   friend bool operator==(const RebalanceScope&, const RebalanceScope&) = default;
@@ -380,8 +387,9 @@ struct RebalanceDefinition {
   // sizes of queues.
   std::vector<QueueId> large_queues = {};
   State state = State::none;
-  Revision begun_at = {};          // identifies this rebalance
-  std::vector<NodeId> nodes = {};  // the eligible nodes at the start; the rebalance waits while one is not
+  Revision begun_at = {};  // the revision at which the rebalance began, which identifies it
+  // The nodes that were eligible at the start; the rebalance waits while any of them is ineligible.
+  std::vector<NodeId> nodes = {};
 
   bool is_running() const { return state == State::running; }
 };
@@ -410,18 +418,18 @@ struct CatalogVersion {
   friend bool operator==(const CatalogVersion&, const CatalogVersion&) = default;
 };
 
-// A log stores the ids of this many generations.
+// The maximum number of generation ids that a GenerationHistory keeps.
 inline constexpr std::size_t kGenerationsMax = 16;
 
-// The state of a log when a forced recovery began a generation from it.
+// The state of a Raft log at the moment when a forced recovery began a new generation from it.
 struct GenerationStart {
-  Epoch epoch = {};    // the highest epoch
-  QueueId queue = {};  // the last id assigned up to `revision`
+  Epoch epoch = {};    // the highest epoch at that time
+  QueueId queue = {};  // the last queue id assigned up to `revision`
   std::uint64_t epoch_offset = 0;
-  Revision revision = {};       // the last one of the former generation
+  Revision revision = {};       // the last revision of the former generation
   bool is_from_backup = false;  // the founder's replicas may be older than its catalog says
-  // The founder also applied entries that it did not know to be committed, and other nodes may have committed different
-  // ones in their place. This many revisions and queue ids before the start are therefore not known to be shared.
+  // The numbers of revisions and of queue ids just before the start that other nodes may not share. The founder applied
+  // these entries without knowing that they were committed, and other nodes may have committed different entries.
   std::uint64_t doubtful_revisions = 0;
   std::uint64_t doubtful_queues = 0;
 
@@ -441,23 +449,27 @@ struct GenerationStart {
   }
 };
 
-// The generations from which this log descends, and its own. Empty for the log that the cluster began with.
+// The generations from which this Raft log descends, followed by its own. Empty for the cluster's original log.
 struct GenerationHistory {
-  std::vector<std::uint64_t> ids = {};       // the last one is the log's own; only the latest are kept
-  Epoch floor = {};                          // epochs above it with this log's offset began in this generation
-  QueueId queues = {};                       // queues with higher ids were declared in this generation
-  std::vector<GenerationStart> starts = {};  // one for each of the last `ids`, in the same order
-  bool suspends_members = false;  // no majority of the nodes has run in this generation yet (are_members_suspended)
+  std::vector<std::uint64_t> ids = {};  // the ids of the latest generations, ending with the log's own
+  // The highest epoch at this generation's start; higher epochs with this log's offset began in this generation.
+  Epoch floor = {};
+  QueueId queues = {};  // the last queue id at this generation's start; queues with higher ids were declared in it
+  // The state at the start of each of the last generations in `ids`, in the same order.
+  std::vector<GenerationStart> starts = {};
+  // Queues with members are suspended, because no majority of the nodes has run in this generation yet
+  // (are_members_suspended()).
+  bool suspends_members = false;
   friend bool operator==(const GenerationHistory&, const GenerationHistory&) = default;
 
-  // The log's own generation; zero for the one that the cluster began with.
+  // Returns the id of the log's own generation, which is zero for the cluster's original log.
   std::uint64_t current() const { return ids.empty() ? 0 : ids.back(); }
   // Returns whether the log belongs to that generation or descends from it.
   bool contains(std::uint64_t id) const { return std::find(ids.begin(), ids.end(), id) != ids.end(); }
 };
 
-// The last identities assigned, so that none is reused, the epochs that this log may assign
-// (assignment/epoch_numbers), and the feature level.
+// The catalog's counters: the last assigned ids, so that none is reused; the epochs that this log may assign
+// (assignment/epoch_numbers); and the feature level.
 struct CatalogCounters {
   VhostId vhost;
   ExchangeId exchange;
@@ -468,8 +480,8 @@ struct CatalogCounters {
   std::uint64_t epoch_offset = 0;
   Epoch epoch_floor = {};
   GenerationHistory generations = {};
-  FeatureLevel feature_level = 0;  // committed: all members have announced it. It never falls.
-  // Whether there has ever been a queue with members. Until then nothing needs to look for one.
+  FeatureLevel feature_level = 0;  // the committed level, which all members have announced; it never falls
+  // Whether there has ever been a queue with members. While this is false, searches for such queues can be skipped.
   bool has_had_members = false;
 };
 

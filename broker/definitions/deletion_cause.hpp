@@ -5,7 +5,7 @@
 
 namespace warren::broker {
 
-// The values are stored on disk.
+// Why a queue's owner deletes it. The values are stored on disk.
 enum class DeletionCause : std::uint8_t {
   request,      // a client has sent queue.delete
   auto_delete,  // the last consumer of an auto-delete queue has left

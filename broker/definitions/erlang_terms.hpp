@@ -11,7 +11,7 @@ namespace warren::broker {
 // Formats a value as an Erlang term, such as 1, true, <<"text">>, [1,2] or [{<<"key">>,1}].
 std::string erlang_term(const amqp::Value& value);
 std::string erlang_term(const amqp::Table& table);
-// Returns "none" for null.
+// Formats the value as an Erlang term, or returns "none" if `value` is null.
 std::string erlang_term(const amqp::Value* value);
 std::string erlang_binary_term(std::string_view text);
 

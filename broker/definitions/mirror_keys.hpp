@@ -23,8 +23,8 @@ bool is_operator_mirror_key(std::string_view key);
 // Returns RabbitMQ's error text for invalid mirror keys; nullopt if they are valid or absent.
 std::optional<std::string> check_mirror_keys(const amqp::Table& definition);
 
-// Returns the value that wins if user and operator policy set the key: more mirrors win, otherwise the operator's
-// value.
+// Returns the effective value when both the user policy and the operator policy set a mirror key. The value that gives
+// more mirrors wins, and otherwise the operator's value.
 const amqp::Value& merged_mirror_value(std::string_view key, const amqp::Value& user, const amqp::Value& operators);
 
 }  // namespace warren::broker

@@ -11,15 +11,15 @@
 
 namespace warren::broker {
 
-// A queue has at most one effective policy of each kind, so that users cannot override the limits of operators. The
-// values are stored on disk.
+// Whether a policy is a user policy or an operator policy. A queue has at most one effective policy of each kind, so
+// that users cannot override the operator's limits. The values are stored on disk.
 enum class PolicyKind : std::uint8_t { user, operators };
 
 // The objects to which a policy applies. The values are stored on disk.
 enum class ApplyTo : std::uint8_t { all, queues, exchanges, classic_queues, quorum_queues, streams };
 
-// The values are stored on disk. A stored value may be missing from this list, or have no implementation
-// (queue/queue_types.hpp).
+// The type of a queue. The values are stored on disk. A stored value may be missing from this list, or have no
+// implementation (queue/queue_types.hpp).
 enum class QueueType : std::uint8_t { classic, quorum, stream, delayed, unknown = 255 };
 
 struct PolicyDefinition {
@@ -29,8 +29,9 @@ struct PolicyDefinition {
   std::string pattern;  // regular expression, matched anywhere in the name (base/regex)
   ApplyTo apply_to = ApplyTo::all;
   std::int64_t priority = 0;  // the highest matching priority wins; ties go to the first by name
-  amqp::Table definition;     // integers have 64 bits, strings are long strings
-  // Set only for a federation policy from a user without the `administrator` tag (shovel::restrict_sources()).
+  amqp::Table definition;     // the policy's keys and values; integers are 64-bit, and strings are long strings
+  // The user who set the policy. Recorded only for a federation policy from a user without the `administrator` tag
+  // (shovel::restrict_sources()).
   std::string author = {};
 };
 
@@ -41,7 +42,7 @@ struct EffectivePolicy {
   amqp::Table settings;   // the merged settings of both policies
 };
 
-// Converts to "queues" etc., and back. parse_apply_to() returns false for an unknown word.
+// Convert between ApplyTo and its name, such as "queues". parse_apply_to() returns false for an unknown name.
 std::string_view apply_to_name(ApplyTo apply_to);
 bool parse_apply_to(std::string_view word, ApplyTo& apply_to);
 

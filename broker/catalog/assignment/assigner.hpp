@@ -9,8 +9,8 @@
 
 namespace warren::broker {
 
-// Runs inside a catalog command, and lives for that one command. Every node applies the command and must compute the
-// same result, so the choices depend only on the replicated catalog, never on which peers this node reaches.
+// Chooses the owners and mirrors of queues during one catalog command. Every node applies the command and must compute
+// the same result, so the choices depend only on the replicated catalog, never on which peers this node reaches.
 //
 // Invariant: the owner and the in-sync mirrors of a classic queue hold every confirmed message. The catalog sees no
 // messages, so it may shrink the in-sync set by itself, but only the owner can know that a mirror may join it. The
@@ -19,17 +19,17 @@ class ReplicatedCatalog::Assigner {
  public:
   Assigner(ReplicatedCatalog& catalog, Changes& changes) : catalog_(catalog), changes_(changes) {}
 
-  // Assigns a new queue. It has no confirmed messages yet, so any running node may own it.
+  // Chooses the owner and mirrors of a new queue. It has no confirmed messages yet, so any running node may own it.
   void assign_new(QueueDefinition& definition, const EffectivePolicy* policy) const;
-  // Assigns the queue according to its current policy.
+  // Chooses the queue's owner and mirrors again, according to its current policy.
   void reassign(QueueRecord& queue);
-  // Defers the vhost's queues from id `from` on to later ReassignMirrors commands, so that one command does not take
-  // too long.
+  // Leaves the reassignment of the vhost's queues, from id `from` on, to later ReassignMirrors commands, so that one
+  // command does not take too long.
   void reassign_later(VhostDefinition& vhost, QueueId from);
   // Sets owner, mirrors, in-sync set and move, and reports the changes. A new owner begins a new epoch. The move of a
   // classic queue ends here if it is complete or impossible.
   void apply(QueueRecord& queue, QueueAssignment assignment);
-  // Sets the retained replicas, except those on removed nodes, and reports the change.
+  // Sets the queue's RetainedReplicas, leaving out those on removed nodes, and reports the change.
   void set_retained(QueueRecord& queue, RetainedReplicas replicas);
   // Makes node `to` the owner, because the current owner has found a better replica there (docs/internals/election.md).
   // If that node can no longer take over, the current owner gets a new epoch instead, and holds another election.
@@ -37,21 +37,21 @@ class ReplicatedCatalog::Assigner {
   // Begins a new epoch with this owner, which may be the current one.
   void bump_epoch(QueueRecord& queue, NodeId to);
 
-  // Removes the node from the mirrors. An in-sync mirror takes over the queues that the node owns. Requires: the node
-  // is no longer marked as running.
+  // Removes the node from the mirrors of all queues. An in-sync mirror takes over each queue that the node owns.
+  // Requires: the node is no longer marked as running.
   void remove_node(NodeId node, NodeExit reason);
-  // Like the overload above, for one queue.
+  // Removes the node from one queue's mirrors or, if the node is the owner, lets an in-sync mirror take over.
   void remove_node(QueueRecord& queue, NodeId node, NodeExit reason);
-  // Like remove_node(), for as many queues as one command may change, and returns true. Returns false without any
-  // change if the rest is small enough for remove_node(). Requires: the node is leaving, or not running.
+  // Removes the node from as many queues as one command may change, and returns true. Returns false without any change
+  // if remove_node() can handle all remaining queues. Requires: the node is leaving, or not running.
   bool remove_node_from_some(NodeId node, NodeExit reason);
-  // The node is being removed, so queues no longer count on the replicas that it has retained. Updates as many queues
-  // as one command may change, and returns true. Returns false without any change if the rest is small enough for
-  // remove_node(), or if the cluster lacks kGradualRemovals. Requires: the node is not running.
+  // Releases the retained replicas of a node that is being removed, for as many queues as one command may change, and
+  // returns true. Returns false without any change if remove_node() can handle all remaining queues, or if the cluster
+  // lacks kGradualRemovals. Requires: the node is not running.
   bool release_some_replicas(NodeId node);
-  // A forced recovery is about to mark these nodes as down, one after another. None of them may take over a queue from
-  // another one meanwhile: if they continue on their own side of a netsplit, only the real owner is sure to hold all
-  // messages of its epoch. So they first stop being mirrors of each other's classic queues.
+  // Removes these nodes as mirrors of each other's classic queues, before a forced recovery marks them as down one
+  // after another. That keeps them from taking over each other's queues meanwhile: if they continue on their own side
+  // of a netsplit, only the real owner is sure to hold all messages of its epoch.
   void remove_mirrors(const std::vector<NodeId>& nodes);
   // Handles a failed disk: removes the node from the in-sync sets, and passes its queues to healthy in-sync mirrors,
   // for as many queues as one command may change. The node keeps its replicas.
@@ -65,8 +65,8 @@ class ReplicatedCatalog::Assigner {
   // Begins new epochs for all mirrored queues after a forced recovery, so that their positions show under which
   // generation each message was accepted (docs/internals/two-node-split.md). Their owners stay.
   void fork_epochs(bool is_by_operator);
-  // Makes the node a mirror wherever the policy wants one more. If those are too many queues for one command, the rest
-  // follows in later ones.
+  // Makes the node a mirror of every queue whose policy wants another mirror. If these are too many queues for one
+  // command, later commands handle the rest.
   void add_node(NodeId node);
 
   // Returns the assignment that the policy wants in the end. Its owner may differ from the current one, which then has

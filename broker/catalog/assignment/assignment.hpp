@@ -16,15 +16,15 @@ namespace warren::broker {
 struct MirrorSpec {
   enum class Mode : std::uint8_t { none, all, exactly, nodes };
   Mode mode = Mode::none;
-  std::size_t count = 1;      // for exactly: number of replicas, including the owner; at least one
-  std::vector<NodeId> nodes;  // for nodes: in the order of the policy, the owner included
+  std::size_t count = 1;      // for Mode::exactly, the number of replicas including the owner; at least one
+  std::vector<NodeId> nodes;  // for Mode::nodes, the nodes in the policy's order, including the owner
 };
 
 // The nodes that hold a replica of one queue.
 struct QueueAssignment {
   NodeId owner;
-  std::vector<NodeId> mirrors = {};  // oldest first
-  std::vector<NodeId> in_sync = {};  // a subset of `mirrors`; see QueueDefinition::in_sync
+  std::vector<NodeId> mirrors = {};  // the nodes with mirrors, oldest first
+  std::vector<NodeId> in_sync = {};  // the in-sync subset of `mirrors`; see QueueDefinition::in_sync
   QueueMove move = {};
 
   friend bool operator==(const QueueAssignment&, const QueueAssignment&) = default;

@@ -14,24 +14,25 @@
 
 namespace warren::broker {
 
-// Every new queue has this epoch, in all generations.
+// The epoch with which every new queue starts, in all generations.
 inline constexpr Epoch kFirstEpoch{1};
 
-// A log assigns every kEpochStride-th epoch, starting at its offset. Offset 0 belongs to the log that the cluster began
-// with, and one offset to each member for the generations that it founds. The last one is for a member that founds a
-// generation from one that it founded itself: other nodes may continue the older one, so the offset must change.
+// The distance between the epochs that one Raft log assigns. Each log starts at its own offset, so that the sides of a
+// split brain never assign the same epoch. Offset 0 belongs to the cluster's original log, and one offset to each
+// member, for the generations that it founds. The last offset is for a member that founds a generation from one that it
+// founded itself, because other nodes may continue the older generation.
 inline constexpr std::uint64_t kEpochStride = limits::kNodesMax + 2;
 
 constexpr std::uint64_t epoch_offset_of(NodeId founder) { return 1 + (founder.value - 1) % limits::kNodesMax; }
 
-// Returns the offset of a generation that `founder` starts from a log with offset `previous`, which other nodes may
-// continue.
+// Returns the epoch offset for a generation that `founder` starts. `previous` is the offset of the former log, which
+// other nodes may continue.
 std::uint64_t next_epoch_offset(std::uint64_t previous, NodeId founder);
 
-// Returns the first epoch above `behind` with that offset.
+// Returns the lowest epoch above `behind` that a log with this epoch offset may assign.
 Epoch next_epoch(Epoch behind, std::uint64_t offset);
 
-// Returns the offset of the log that has assigned the epoch.
+// Returns the epoch offset (see kEpochStride) of the Raft log that has assigned the epoch.
 constexpr std::uint64_t offset_of(Epoch epoch) { return (epoch.value - 1) % kEpochStride; }
 
 }  // namespace warren::broker

@@ -18,10 +18,10 @@ class ReplicatedCatalog::MemberCommands {
  public:
   MemberCommands(ReplicatedCatalog& catalog, Changes& changes) : catalog_(catalog), changes_(changes) {}
 
-  // A request to add or remove a member. It only marks the node as joining or leaving.
+  // Applies a request to add or remove a member, which only marks the node as joining or leaving.
   CheckError execute(const SetMember& command);
-  // Applies the owner's proposal to promote a joining node to a member, to drop a leaving one, or to remove the vacant
-  // seats.
+  // Applies the owner's proposal to promote a joining node to a member, to drop a leaving member, or to stop counting
+  // lost members (vacant seats).
   CheckError execute(const ChangeMembers& command);
   // Turns a classic queue into a quorum queue or back, with all its partitions.
   CheckError execute(const ConvertQueue& command);
@@ -32,7 +32,7 @@ class ReplicatedCatalog::MemberCommands {
   void update(QueueRecord& queue);
   // Whether update() would change the queue because this node is down.
   bool loses(const QueueDefinition& queue, NodeId node) const;
-  // Assigns owners to the queues of which the node is a member, and whose owner is down.
+  // Assigns a new owner to each queue whose owner is down and of which this node is a member.
   void on_node_up(NodeId node);
   // Returns the queues that have replicas both on this node and on others.
   std::vector<QueueRecord*> shared_with(NodeId node) const;
@@ -41,7 +41,7 @@ class ReplicatedCatalog::MemberCommands {
 
   // ---- forced recovery ----
 
-  // Resumes the suspended queues if a majority of the nodes is running.
+  // Resumes the queues with members, which a forced recovery has suspended, if a majority of the nodes is running.
   void resume_with_majority();
   // Called when an operator has declared the other nodes failed. Queues without a running majority continue with this
   // node as their only member, if it is the owner or in sync. Confirmed messages that this node had not received are
@@ -51,8 +51,8 @@ class ReplicatedCatalog::MemberCommands {
  private:
   void resume();
   void convert(QueueRecord& queue, QueueType type);
-  // Adds a change that names the queue, unless there is one from changes_[first] on. Shards store and reconcile a queue
-  // only if a change names it.
+  // Appends a change that names the queue, unless changes_ already contains one at index `first` or later. Shards store
+  // and reconcile a queue only if a change names it.
   void report(const QueueDefinition& queue, std::size_t first);
   std::vector<QueueRecord*> queues_where(const Topology::QueueFilter& wanted) const;
 

@@ -27,7 +27,7 @@ inline constexpr std::size_t kDefaultGroupSize = 3;
 
 // Returns the queue's members, the owner first. Joining nodes are not members yet.
 std::vector<NodeId> members_of(const QueueDefinition& queue);
-// The group size from which the majority is computed: the members plus the vacant seats.
+// Returns the group size from which the majority is computed: the members, plus lost members that still count.
 inline std::size_t seats_of(const QueueDefinition& queue) {
   return 1 + queue.mirrors.size() - queue.group->joining.size() + queue.group->vacant_seats;
 }
@@ -36,10 +36,11 @@ inline std::size_t majority_of(const QueueDefinition& queue) { return seats_of(q
 inline std::size_t wanted_members(const QueueDefinition& queue) {
   return queue.group->wanted_size != 0 ? queue.group->wanted_size : kDefaultGroupSize;
 }
-// online_members() and has_majority() depend on which nodes this node can reach. ReplicatedCatalog commands must not
-// use them, because a command must have the same result on every node.
+// Returns the queue's members that this node can reach. ReplicatedCatalog commands must use neither this function nor
+// has_majority(), because a command must have the same result on every node.
 std::vector<NodeId> online_members(const Catalog& catalog, const QueueDefinition& queue);
-// Whether the queue can serve, at the latest when its online members have caught up.
+// Whether the queue can serve, at the latest when its online members have caught up: its owner and a majority of its
+// members are reachable, and queues with members are not suspended.
 bool has_majority(const Catalog& catalog, const QueueDefinition& queue);
 // Whether queues with members are suspended: a forced recovery began this generation, and a majority of the nodes has
 // not run in it yet. The missing node may have continued alone too, and its generation may win. Messages that were
@@ -50,16 +51,16 @@ bool are_members_suspended(const ReplicatedCatalog& catalog);
 
 // Chooses the members of a new queue, and sets its owner, mirrors, in-sync set and wanted number of members.
 void choose_members(const ReplicatedCatalog& catalog, QueueDefinition& queue);
-// Returns the nodes that a queue with these `replicas` lacks for its initial size: running ones first, and among
-// them those of other zones. Requires: `replicas` begins with the owner.
+// Returns the nodes to add to `replicas` so that the queue reaches its initial group size. Prefers running nodes and,
+// among those, nodes in other zones. Requires: `replicas` begins with the owner.
 std::vector<NodeId> further_members(const ReplicatedCatalog& catalog, const QueueDefinition& queue,
                                     const std::vector<NodeId>& replicas);
 // Returns an in-sync mirror whose node is healthy and is not about to stop, drain or leave the queue, or none. Also
 // works for classic queues.
 NodeId healthy_successor(const ReplicatedCatalog& catalog, const QueueDefinition& queue);
 
-// A working copy of the roles in a definition. A command edits it in several steps, and then passes it to
-// MemberCommands::apply(), which makes one change of the catalog from it.
+// A working copy of a queue's owner, mirrors and member group. A command edits it in several steps, and then passes it
+// to MemberCommands::apply(), which turns it into one catalog change.
 struct MemberRoles {
   explicit MemberRoles(const QueueDefinition& queue)
       : assignment{queue.owner, queue.mirrors, queue.in_sync, queue.move}, group(*queue.group) {}
@@ -75,9 +76,11 @@ struct MemberRoles {
   bool dismiss(NodeId node);
   // Cancels the move. Its destination keeps its replica only if it has become a member.
   void cancel_move();
-  // Removes the node's replica and its seat. An owner stays only if there is no other replica.
+  // Removes the node's replica, and stops counting the node for the majority. An owner stays only if there is no other
+  // replica.
   void forget(NodeId node);
-  // Removes a node whose data is permanently lost. If it was a member, its seat stays vacant.
+  // Removes a node whose data is permanently lost. If it was a member, it still counts for the majority as a vacant
+  // seat.
   void vacate(NodeId node);
   // Makes this node the owner and the only member; the other nodes join again. Requires: it is the owner or in sync.
   void reduce_to(NodeId node);
@@ -91,8 +94,8 @@ struct MemberRoles {
   MemberGroup group;
 
  private:
-  // Returns the running member that most likely wins an election, or none. A wrong guess loses nothing, but costs a
-  // concession and another epoch.
+  // Returns the running member that is most likely to win an election, or none. A wrong guess loses no messages, but
+  // the candidate must then pass the queue to the winner in another epoch.
   NodeId choose_candidate(const ReplicatedCatalog& catalog) const;
   void continue_move(const ReplicatedCatalog& catalog);
 };

@@ -14,11 +14,11 @@ bool is_mirrored(const EffectivePolicy* policy);
 // Returns the mirrors that the policy wants. Ignores names of nodes that are not members.
 MirrorSpec mirror_spec(const ReplicatedCatalog& catalog, const EffectivePolicy* policy);
 
-// Returns whether a mirror that is not in sync may become owner after an orderly shutdown of the owner, or otherwise
-// after its failure. By default it may not, so that no confirmed message is lost.
+// Returns whether an unsynchronized mirror may become the owner after the owner's shutdown (if `orderly`) or failure
+// (otherwise). By default it may not, so that no confirmed message is lost.
 bool allows_unsynced_owner(const EffectivePolicy* policy, bool orderly);
 
-// Returns whether new mirrors catch up without a command.
+// Returns whether the policy makes new mirrors synchronize without an operator's command.
 bool syncs_automatically(const EffectivePolicy* policy);
 
 }  // namespace warren::broker

@@ -18,7 +18,8 @@ class ReplicatedCatalog::MoveCommands {
   CheckError execute(const StartRebalance& command);
   CheckError execute(const EndRebalance& command);
 
-  // Cancels the matching moves in progress. The planner keeps their number small enough for one command.
+  // Cancels the moves in progress for which `matches` is true. The placement planner runs few enough moves for one
+  // command.
   void cancel_where(const std::function<bool(const QueueMove&)>& matches);
 
  private:

@@ -19,17 +19,17 @@ namespace warren::broker {
 // owner can change, among these nodes.
 bool has_fixed_nodes(const ReplicatedCatalog& catalog, const QueueDefinition& queue);
 
-// Returns why the move cannot begin. A move may:
-// - change the owner: `to` has a replica and takes over;
+// Returns an error if the move cannot begin. A move may:
+// - change the owner: `to` already holds a replica and takes over;
 // - replace the replica on `from` by a new one on `to`, with or without a change of the owner;
-// - with members, add one on `to`, or remove the one on `from` if that node is being decommissioned.
+// - for a queue with members, add a member on `to`, or remove the member on `from` if that node is being
+//   decommissioned.
 CheckError check_move(const ReplicatedCatalog& catalog, const QueueDefinition& queue, const QueueMove& move);
 
 // Whether the removal of the node would delete the queue, or remove a member or a replica that it relies on.
 bool needs_node(const ReplicatedCatalog& catalog, const QueueDefinition& queue, NodeId node);
 
-// Returns why the node is indispensable: without it and the nodes being decommissioned, the rest could not change
-// definitions.
+// Returns an error if the cluster could not change definitions without this node and the nodes being decommissioned.
 CheckError check_dispensable(const ReplicatedCatalog& catalog, const NodeDefinition& node);
 
 // Whether the queue continued from a damaged replica while this node was away, and has not merged the node's replica

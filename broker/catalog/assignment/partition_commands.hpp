@@ -7,11 +7,11 @@
 
 namespace warren::broker {
 
+// Applies one command about partitions, and lives for that command only. A command that fails changes nothing.
+//
 // Partition 0 is the queue that clients have declared, and stores the slot map and the list of all partitions. The
 // other partitions are hidden queues. No partition is ever removed from that list: a smaller count only retires the
-// last ones, whose messages can still be consumed.
-//
-// The object lives for one command. A command that fails changes nothing.
+// last partitions, whose messages can still be consumed.
 class ReplicatedCatalog::PartitionCommands {
  public:
   PartitionCommands(ReplicatedCatalog& catalog, Changes& changes)
@@ -24,11 +24,11 @@ class ReplicatedCatalog::PartitionCommands {
   CheckError execute(const EndHandOver& command);
   CheckError execute(const VetoDeletion& command);
 
-  // Gives a new queue the partitions of its declaration, or else those of its argument or policy, if any.
+  // Partitions a new queue if a count is given by `declared` or, failing that, by the queue's argument or policy.
   void on_declared(QueueRecord& queue, const QueueDefinition& declared);
-  // Applies the policy key if its value has changed, unless the queue has the argument or cannot be partitioned. An
-  // unchanged value does nothing, so it does not undo a count that an operator has set since. In a full vhost, a higher
-  // value stays without effect until the next change of a policy.
+  // Applies the policy's `partitions` value if it has changed, unless an argument sets the count or the queue cannot be
+  // partitioned. An unchanged value does nothing, so it does not undo a count that an operator has set since. If the
+  // vhost is at its definitions limit (`is_vhost_full`), a higher value has no effect until a policy changes again.
   void apply_policy(QueueRecord& queue, bool is_vhost_full);
   // Recreates, empty and on other nodes, the partitions whose only replica was on a node that has left the cluster.
   void replace_lost(NodeId node);
@@ -39,8 +39,8 @@ class ReplicatedCatalog::PartitionCommands {
   // Changes the number of partitions. `is_empty`: the queue has never held a message, so no hand-over is needed.
   void resize(QueueRecord& queue, std::size_t count, bool is_empty);
   void add_partition(QueueRecord& first);
-  // Chooses the node for a new partition among those that own the fewest partitions of this queue. Returns none if no
-  // node can own one.
+  // Chooses the owner of a new partition among the nodes that own the fewest partitions of this queue. Returns none if
+  // no node is eligible.
   NodeId choose_owner(const QueueDefinition& first) const;
   void set_slots(QueueRecord& first, SlotMap slots);
 

@@ -11,10 +11,10 @@
 
 namespace warren::broker {
 
-// Returns why the queue cannot have partitions. `level`: the cluster's feature level.
+// Returns an error if the queue cannot be partitioned at the cluster's feature level `level`.
 CheckError check_partitionable(const QueueDefinition& queue, std::string_view vhost, FeatureLevel level);
-// Returns the feature level whose restrictions apply to the queue of a DeclareQueue command. A queue that comes with a
-// number of partitions is imported or restored, and may have been partitioned under the rules of any release.
+// Returns the feature level whose partitioning restrictions apply to a DeclareQueue command. A queue that is declared
+// with a partition count is being imported or restored, and may have been partitioned under the rules of any release.
 FeatureLevel rules_for_declared(const QueueDefinition& declared, FeatureLevel level);
 
 // Calls visit(const QueueDefinition&) for each partition in order, including retired ones. For an ordinary queue or a
@@ -29,19 +29,20 @@ void for_each_partition(const ReplicatedCatalog& catalog, const QueueDefinition&
 // Returns the partition with this number, or `first` if there is none.
 const QueueDefinition& partition_at(const ReplicatedCatalog& catalog, const QueueDefinition& first, std::size_t number);
 
-// Returns the partition for a message with this slot, or `queue` if that is not partitioned. A message without a slot
-// goes to the first partition from number `turn` on whose owner is reachable.
+// Returns the partition for a message with this slot, or `queue` if it is not partitioned. A message without a slot
+// goes to the first partition with a reachable owner, starting the search at partition number `turn`.
 const QueueDefinition& choose_partition(const Catalog& catalog, const QueueDefinition& queue, std::optional<Slot> slot,
                                         std::size_t turn);
-// Returns the partition for a message that was routed earlier. `queue` may be any partition; a message without a key
-// stays with it.
+// Returns the partition that is now responsible for a message that was routed earlier to `queue`, which may be any
+// partition. A message without a key stays with `queue`.
 const QueueDefinition& current_partition(const Catalog& catalog, const QueueDefinition& queue, const Message& message);
 
 // Returns a hash of everything that invalidates a partition's agreement to delete its queue: a veto, a new epoch, a new
 // process of its owner, or an added partition. Never zero. Requires: `first` is partition 0.
 std::uint64_t agreement_fingerprint(const ReplicatedCatalog& catalog, const QueueDefinition& first);
 
-// Adds the role of a partition to its settings.
+// Adjusts `settings` for a partition: adds its PartitionRole, removes the queue expiry, and divides the delivery rate
+// among the partitions.
 void add_partition_settings(const ReplicatedCatalog& catalog, const QueueDefinition& partition,
                             QueueSettings& settings);
 

@@ -30,11 +30,11 @@ class BoundedWriter : public CatalogFieldWriter {
     for (const std::string& value : values) check_length("a tag", value, limits::kShortStringBytesMax);
     texts(field, values);
   }
-  // Writes the limit plus one; zero means no limit.
+  // Writes an optional limit as its value plus one, so that zero means no limit.
   void limit(FieldNumber field, const std::optional<std::uint32_t>& value) {
     number(field, value ? std::uint64_t{*value} + 1 : std::uint64_t{0});
   }
-  // Writes the version plus one; zero means none.
+  // Writes an optional version as its value plus one, so that zero means no version.
   void version(FieldNumber field, const std::optional<std::uint64_t>& value) {
     number(field, value ? *value + 1 : std::uint64_t{0});
   }

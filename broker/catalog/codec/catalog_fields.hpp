@@ -13,7 +13,7 @@ class CatalogFieldWriter : public warren::NumberedWriter {
  public:
   using warren::NumberedWriter::NumberedWriter;
 
-  // An encoded table starts with its u32 length, which also serves as the length of the field.
+  // Writes an AMQP table. Its encoding starts with a u32 length, which also serves as the length of the field.
   void table(FieldNumber field, const amqp::Table& value) {
     if (value.empty()) return;
     char* to = extend(sizeof field + amqp::encoded_size(value));

@@ -15,12 +15,12 @@
 namespace warren::broker {
 
 struct RestoreReport {
-  std::vector<std::string> warnings;    // for the log, at most kWarningsMax
+  std::vector<std::string> warnings;    // warnings for the log, at most kWarningsMax
   std::vector<DefinitionWrite> writes;  // repairs that must be made durable like the writes of a command; usually empty
 };
 
-// Collects records in the order in which they were written, first from the store, then from the WAL. Every restore() of
-// one image gives an equal catalog.
+// The records of a stored catalog, collected in the order in which they were written: first from the store, then from
+// the WAL. Every restore() of one image gives an equal catalog.
 class CatalogImage {
  public:
   void set(std::string_view key, std::string_view value);

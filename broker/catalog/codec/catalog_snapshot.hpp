@@ -29,8 +29,8 @@ class SnapshotBuilder {
 
   // Tracks the changes of a command. Must be called after every command.
   void on_applied(const CatalogChanges& applied);
-  // Reads objects until the budget is spent. The snapshot reflects the catalog at the end of the call after which
-  // has_read_all() is true.
+  // Reads catalog objects until the budget is spent. The snapshot shows the catalog as it is when has_read_all()
+  // becomes true.
   void read_some(WorkBudget& work);
   bool has_read_all() const { return has_read_all_; }
   // Writes records until the budget is spent. Returns whether the snapshot is complete. Requires: has_read_all().
@@ -44,12 +44,12 @@ class SnapshotBuilder {
   void set_all(std::vector<DefinitionWrite> writes);
 
   const Catalog& catalog_;
-  std::vector<QueueId> queues_;                 // not read yet
-  std::vector<std::string> users_;              // not read yet
-  std::vector<VhostId> vhosts_;                 // not read yet
-  std::vector<ExchangeId> exchanges_;           // not read yet
-  std::uint64_t last_binding_ = 0;              // last binding read from the last exchange
-  std::map<std::string, std::string> records_;  // not written yet
+  std::vector<QueueId> queues_;                 // the queues that have not been read yet
+  std::vector<std::string> users_;              // the users that have not been read yet
+  std::vector<VhostId> vhosts_;                 // the vhosts that have not been read yet
+  std::vector<ExchangeId> exchanges_;           // the exchanges that have not been read yet
+  std::uint64_t last_binding_ = 0;              // the number of the last binding read from the current exchange
+  std::map<std::string, std::string> records_;  // the records that have not been written to snapshot_ yet
   std::size_t bytes_ = 0;                       // upper bound of the size of all records
   bool has_read_all_ = false;
   std::string snapshot_;

@@ -12,8 +12,8 @@ namespace warren::broker {
 // Encodes a command as a tag (base/record_tags) followed by numbered fields.
 std::string encode(const Command& command);
 
-// Returns false if the bytes are not a valid command; `command` is then unspecified. Whether the command can be
-// executed is for Catalog::apply to decide.
+// Decodes a command. Returns false if the bytes are invalid; `command` is then unspecified. Catalog::apply() decides
+// whether the command can be executed.
 bool decode(std::string_view bytes, Command& command);
 
 // Returns why decode() would reject the encoded command, or none if it would accept it. A node stops when it cannot

@@ -24,10 +24,10 @@ std::string rebalance_key();
 std::string vhost_key(VhostId id);
 std::string user_key(std::string_view name);
 std::string permission_key(VhostId vhost, std::string_view user);
-// Requires: a user name of at most 255 bytes.
+// Builds the store key of a topic permission. Requires: a user name of at most 255 bytes.
 std::string topic_permission_key(VhostId vhost, std::string_view user, std::string_view exchange);
 std::string policy_key(VhostId vhost, PolicyKind kind, std::string_view name);
-// Requires: a component of at most 255 bytes. An empty vhost id means a global parameter.
+// Builds the store key of a parameter, which is global if `vhost` is zero. Requires: a component of at most 255 bytes.
 std::string parameter_key(VhostId vhost, std::string_view component, std::string_view name);
 std::string exchange_key(ExchangeId id);
 std::string queue_key(QueueId id);
@@ -37,14 +37,15 @@ std::string counters_key();
 // A decoded key. Only the fields of its tag are set.
 struct DefinitionKey {
   DefinitionTag tag = DefinitionTag::vhost;
-  std::uint64_t number = 0;  // id of a node, vhost, exchange, queue or binding; for objects in a vhost, of the vhost
-  std::string_view user;     // view into the key
-  std::string_view exchange = {};  // set for a topic permission; view into the key
+  // The id of the node, vhost, exchange, queue or binding; for a permission, policy or parameter, the id of its vhost.
+  std::uint64_t number = 0;
+  std::string_view user;           // the user of a permission; a view into the key
+  std::string_view exchange = {};  // the exchange of a topic permission; a view into the key
   PolicyKind kind = PolicyKind::user;
-  std::string_view name = {};       // set for a policy or parameter; view into the key
-  std::string_view component = {};  // set for a parameter; view into the key
+  std::string_view name = {};       // the name of a policy or parameter; a view into the key
+  std::string_view component = {};  // the component of a parameter; a view into the key
 };
-// Returns nullopt for an unknown tag or a wrong length.
+// Decodes a store key. Returns nullopt for an unknown tag or a wrong length.
 std::optional<DefinitionKey> decode_key(std::string_view key);
 
 // These functions encode the record's value, which omits the fields that are in the key.

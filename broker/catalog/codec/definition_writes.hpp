@@ -11,7 +11,7 @@ namespace warren::broker {
 // Sets or erases one record of the stored catalog. An erased record need not exist.
 struct DefinitionWrite {
   std::string key;
-  std::string value;  // empty when erased
+  std::string value;  // the record's new value; empty if `erased`
   bool erased = false;
 };
 

@@ -11,11 +11,11 @@
 
 namespace warren::broker {
 
-// The stored form of an unmerged replica or, if it has no gaps, of an awaited one. Version 0.5.0 stores both in one
-// list, the awaited ones last.
+// The stored form of an entry in RetainedReplicas::unmerged or, if `gaps` is empty, in RetainedReplicas::awaited.
+// Version 0.5.0 stores both kinds in one list, with the awaited replicas last.
 struct ProtectedReplicaRecord {
   NodeId node;
-  Epoch version_epoch = {};  // zero: no replica version
+  Epoch version_epoch = {};  // the epoch of UnmergedReplica::version; zero if there is no version
   std::uint64_t version_batch = 0;
   std::vector<Position> gaps = {};
 
@@ -28,7 +28,7 @@ struct ProtectedReplicaRecord {
   }
 };
 
-// Writes the fields `first` and `first + 1`.
+// Writes the retained replicas as the two fields numbered `first` and `first + 1`.
 inline void retained_fields(FieldNumber first, const RetainedReplicas& replicas, NumberedWriter& visit) {
   visit.numbers(first, replicas.former_mirrors, limits::kNodesMax);
   std::vector<ProtectedReplicaRecord> records;
@@ -40,7 +40,7 @@ inline void retained_fields(FieldNumber first, const RetainedReplicas& replicas,
   visit.records(static_cast<FieldNumber>(first + 1), records, limits::kNodesMax);
 }
 
-// Reads the fields `first` and `first + 1`. Requires: `replicas` is empty.
+// Reads the retained replicas from the two fields numbered `first` and `first + 1`. Requires: `replicas` is empty.
 inline void retained_fields(FieldNumber first, RetainedReplicas& replicas, NumberedReader& visit) {
   visit.numbers(first, replicas.former_mirrors, limits::kNodesMax);
   std::vector<ProtectedReplicaRecord> records;

@@ -20,7 +20,7 @@ std::string_view federation_key(const PolicyDefinition& policy);
 // Returns all keys that a policy of this kind may contain.
 std::vector<std::string_view> policy_keys(PolicyKind kind);
 
-// Checks the name, and each key of the definition with its value.
+// Validates the policy's name, and each key and value of its definition.
 std::optional<ClientError> check_policy(const PolicyDefinition& policy);
 
 // Like check_policy(), but also checks the pattern. Do not use it for committed policies: nodes with different versions

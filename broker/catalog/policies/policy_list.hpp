@@ -17,8 +17,8 @@ namespace warren::broker {
 
 struct QueueDefinition;
 
-// All names with the same effective policy share one object, which stays the same until that policy changes. A
-// comparison of pointers therefore shows whether a queue is affected.
+// The policies of one vhost. All names with the same effective policy share one EffectivePolicy object until that
+// policy changes, so comparing pointers shows whether a change affects a queue.
 class PolicyList {
  public:
   using EffectivePolicyPtr = std::shared_ptr<const EffectivePolicy>;
@@ -27,34 +27,34 @@ class PolicyList {
   // patterns, even the maximum number of policies needs a small part of it. check_policy_search() refuses a name that
   // needs more.
   static constexpr std::int64_t kNameUnitsMax = 100 * Regex::kSearchUnitsMax;
-  // The limit without the feature kFullPolicySearch.
+  // The lower work limit that replaces kNameUnitsMax while the cluster lacks the feature kFullPolicySearch.
   static constexpr std::int64_t kFormerNameUnitsMax = 2 * Regex::kSearchUnitsMax;
 
   // An object that policies may match.
   struct Target {
     std::string_view name;
-    std::optional<QueueType> queue = {};  // the type of the queue; none: it is an exchange
-    bool has_default_type = false;        // see MemberGroup
+    std::optional<QueueType> queue = {};  // the type of the queue; nullopt for an exchange
+    bool has_default_type = false;        // the queue is a quorum queue only because of default_queue_type
   };
   static Target target_of(const QueueDefinition& queue);
 
   // The cached effective policy of one object. It depends only on the name and the policies, so it is computed on
   // demand, and changing a policy visits no object.
   struct Match {
-    EffectivePolicyPtr policy = {};  // null: none
-    std::uint64_t version = 0;       // version of the PolicyList; 0: not searched yet
-    std::uint32_t units = 0;         // the work of the search
+    EffectivePolicyPtr policy = {};  // the effective policy; null if no policy applies
+    std::uint64_t version = 0;       // the PolicyList version that was searched; 0 before the first search
+    std::uint32_t units = 0;         // the work that the search took, in WorkBudget units
     bool is_incomplete = false;      // a limit has ended the search in a pattern that might have matched
     bool has_former_limit = false;
   };
 
-  // Returns null for an unknown policy. Valid until that policy changes.
+  // Returns the policy, or null if it does not exist. The pointer is valid until that policy changes.
   const PolicyDefinition* find(PolicyKind kind, std::string_view name) const;
   // Adds or replaces a policy. Returns false if an equal policy already exists.
   bool set(PolicyDefinition policy);
   bool clear(PolicyKind kind, std::string_view name);
 
-  // Makes `match` current for the target. Not const: it caches merged policies.
+  // Brings `match` up to date with the target's effective policy. Not const, because it caches merged policies.
   void update(Match& match, const Target& target, bool has_former_limit = false);
 
   // Whether any policy sets mirrors, partitions or an alternate exchange, respectively.
@@ -73,14 +73,15 @@ class PolicyList {
  private:
   struct StoredPolicy {
     PolicyDefinition definition;
-    std::optional<Regex> pattern;  // none: a stored pattern that is invalid; matches nothing
+    std::optional<Regex> pattern;  // the compiled pattern; nullopt if it is invalid, which matches nothing
   };
   using Key = std::pair<PolicyKind, std::string>;
 
   // The policies of one kind from which a target takes its settings.
   struct Selection {
     const StoredPolicy* own = nullptr;
-    const StoredPolicy* of_classic = nullptr;  // with a default type: the one that a classic queue would have instead
+    // For Target::has_default_type, the policy that a classic queue would get instead.
+    const StoredPolicy* of_classic = nullptr;
     friend auto operator<=>(const Selection&, const Selection&) = default;
 
     bool has(const StoredPolicy& held) const { return own == &held || of_classic == &held; }
@@ -93,12 +94,13 @@ class PolicyList {
   void drop_cached(const StoredPolicy& held);
 
   std::map<Key, std::unique_ptr<StoredPolicy>> policies_;
-  std::vector<const StoredPolicy*> by_priority_[2];                          // by kind; the first match is effective
-  std::map<std::pair<Selection, Selection>, EffectivePolicyPtr> effective_;  // by user and operator policies
-  std::uint64_t version_ = 1;                                                // grows with every change
-  std::size_t with_mirrors_ = 0;                                             // policies that set mirrors
-  std::size_t with_partitions_ = 0;                                          // policies that set partitions
-  std::size_t with_alternate_ = 0;                                           // policies that set an alternate exchange
+  std::vector<const StoredPolicy*> by_priority_[2];  // the policies of each kind, sorted so that the first match wins
+  // The cached merged policies, by their selected user and operator policies.
+  std::map<std::pair<Selection, Selection>, EffectivePolicyPtr> effective_;
+  std::uint64_t version_ = 1;        // grows with every change
+  std::size_t with_mirrors_ = 0;     // the number of policies that set mirrors
+  std::size_t with_partitions_ = 0;  // the number of policies that set partitions
+  std::size_t with_alternate_ = 0;   // the number of policies that set an alternate exchange
 };
 
 }  // namespace warren::broker
