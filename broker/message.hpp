@@ -32,7 +32,7 @@ class MessageRef {
   const Message& operator*() const { return *message_; }
   explicit operator bool() const { return message_ != nullptr; }
   const Message* get() const { return message_; }
-  // Asks the CPU to load the start of a message that is needed soon, and has not been used for long.
+  // Prefetches the start of the message into the CPU cache. Useful for an old message that will be needed soon.
   void prefetch() const {
     constexpr std::uintptr_t kLineBytes = 64;
     for (std::uintptr_t line = 0; line < 3; ++line)
@@ -55,21 +55,21 @@ struct MessageTraits {
   std::uint8_t priority = 0;
   bool persistent = false;     // delivery-mode 2
   bool dead_lettered = false;  // published by a queue as a dead letter, not by a client
-  // How many entries at the front of x-death are deaths since a client last published the message. Only these can make
-  // a cycle. kAllDeaths: that many or more, so all entries count.
+  // The number of leading x-death entries that were added since a client last published the message. Only these entries
+  // can form a dead-letter cycle. The value kAllDeaths means 255 or more, and makes all entries count.
   std::uint8_t recent_deaths = 0;
 
   friend bool operator==(const MessageTraits&, const MessageTraits&) = default;
 };
 
-// One allocation holds this header, the exchange name and the routing key as AMQP short strings, the properties as in a
-// content header (flags and values), and a small body. Deliveries copy these bytes unchanged.
+// A published message. One allocation holds this object, the exchange name and routing key as AMQP short strings, the
+// properties as encoded in a content header, and the body if it is small. Deliveries copy these bytes unchanged.
 //
-// A large body has an allocation of its own, which the message shares with those that are derived from it, such as its
-// dead letters (decision 13). The reference to it precedes the header.
+// A large body is allocated separately, and shared with derived messages such as dead letters (decision 13). The
+// reference to that body is stored just before this object.
 class Message {
  public:
-  // The size from which a body or a message counts as large. Sharing a smaller one would cost more than it saves.
+  // The minimum size of a large body or message, which is shared instead of copied. Sharing less would not pay off.
   static constexpr std::size_t kLargeBytes = 4 << 10;
 
   std::string_view exchange() const { return {text() + 1, exchange_bytes_}; }
@@ -85,7 +85,7 @@ class Message {
   }
   std::uint32_t body_bytes() const { return body_bytes_; }
   bool has_large_body() const { return body_bytes_ >= kLargeBytes; }
-  // Requires: has_large_body().
+  // The shared buffer that holds the body. Requires: has_large_body().
   const SharedBytesRef& large_body() const { return reinterpret_cast<const SharedBytesRef*>(this)[-1]; }
   // The memory used by everything except the body.
   std::size_t head_bytes() const { return sizeof(Message) + names_bytes() + properties_bytes_; }
@@ -103,10 +103,10 @@ class Message {
   std::atomic<std::uint16_t>& slot_cache() const { return slot_cache_; }
 
   const MessageTraits& traits() const { return traits_; }
-  // Returns whether more than one reference exists. True can be out of date, because other threads may drop theirs;
-  // false is exact.
+  // Returns whether more than one reference to the message exists. A result of true can be out of date, because other
+  // threads may drop their references; false is exact.
   bool shared() const { return references_.load(std::memory_order_relaxed) > 1; }
-  // Like shared(), but the references of other messages to the body count too.
+  // Whether the message has more than one reference, or its large body is shared with another message.
   bool is_body_shared() const { return shared() || (has_large_body() && large_body().use_count() > 1); }
 
  private:
@@ -134,14 +134,15 @@ class Message {
   MessageTraits traits_;
 };
 
-// Builds a message in one step. A large body that is in memory already is not copied (intern_bytes). Requires: as for
-// MessageBuilder.
+// Builds a message in one step. A large body that is already in memory is shared instead of copied (intern_bytes).
+// Requires: names of at most 255 bytes, and a body within limits::kBodyBytesCeiling.
 MessageRef make_message(std::string_view exchange, std::string_view routing_key, std::string_view properties,
                         std::string_view body, const MessageTraits& traits);
-// Builds a message that shares this body. Requires: as for MessageBuilder, and the body is large.
+// Builds a message that shares `body`. Requires: names of at most 255 bytes, and a large body within
+// limits::kBodyBytesCeiling.
 MessageRef make_message(std::string_view exchange, std::string_view routing_key, std::string_view properties,
                         SharedBytesRef body, const MessageTraits& traits);
-// Builds a message with the body of `original`. Requires: as for MessageBuilder.
+// Builds a message with the body of `original`. Requires: names of at most 255 bytes.
 MessageRef derive_message(std::string_view exchange, std::string_view routing_key, std::string_view properties,
                           const Message& original, const MessageTraits& traits);
 // Builds a message that differs from `original` only in its traits.
@@ -151,14 +152,16 @@ MessageRef with_traits(const Message& original, const MessageTraits& traits);
 class MessageBuilder {
  public:
   MessageBuilder() = default;
-  // Requires: names of at most 255 bytes, body_bytes within limits::kBodyBytesCeiling.
+  // Starts a message whose body will be `body_bytes` long. Requires: names of at most 255 bytes, and `body_bytes`
+  // within limits::kBodyBytesCeiling.
   MessageBuilder(std::string_view exchange, std::string_view routing_key, std::string_view properties,
                  std::size_t body_bytes, const MessageTraits& traits);
 
   explicit operator bool() const { return static_cast<bool>(message_); }
   // Appends to the body. Requires: at most body_bytes in total.
   void append(std::string_view part);
-  // The allocated memory for the next bytes of the body. append() does not copy bytes that are already there.
+  // Returns the already allocated memory for the next bytes of the body. If the caller reads them directly into this
+  // memory, append() does not copy them.
   std::span<char> space() const {
     const std::string_view room = large_body_ == nullptr ? message_->body() : large_body_->view();
     return std::span(const_cast<char*>(room.data()), room.size()).subspan(received_bytes_);
@@ -171,15 +174,17 @@ class MessageBuilder {
                                  const MessageTraits&);
   friend MessageRef make_message(std::string_view, std::string_view, std::string_view, SharedBytesRef,
                                  const MessageTraits&);
-  // Returns a message whose body is missing: a small one is uninitialised, and the reference to a large one is null.
+  // Allocates a message without filling in its body: a small body is uninitialized, and a large body's reference is
+  // null.
   static MessageRef make_head(std::string_view exchange, std::string_view routing_key, std::string_view properties,
                               std::size_t body_bytes, const MessageTraits& traits);
   static void set_large_body(MessageRef& head, SharedBytesRef body) {
     head.message_->large_body_slot() = std::move(body);
   }
 
-  MessageRef message_;                       // from make_head()
-  std::shared_ptr<SharedBytes> large_body_;  // null for a small body; grows as the body arrives
+  MessageRef message_;  // the message being built
+  // Buffer for a large body, which grows as data arrives; null for a small body.
+  std::shared_ptr<SharedBytes> large_body_;
   std::uint32_t received_bytes_ = 0;
 };
 

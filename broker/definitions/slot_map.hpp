@@ -16,11 +16,12 @@ namespace warren::broker {
 using PartitionNumber = std::uint16_t;
 inline constexpr std::size_t kPartitionsMax = 256;
 
-// The version of the map in which a hand-over began, so a higher id is a younger hand-over. Zero: none.
+// Identifies a hand-over by the slot map version in which it began, so a later hand-over has a higher id. Zero means no
+// hand-over.
 using HandOverId = std::uint64_t;
 
-// Neighbouring slots with the same state. A slot has one hand-over at a time, so a second move waits in `wanted`. If it
-// is moved from partition 0 to 1, and to 2 before that has ended:
+// A run of adjacent slots with the same state. A slot is in at most one hand-over at a time, so a second move waits in
+// `wanted`. For example, a slot moves from partition 0 to 1, and then to 2 before the first hand-over has ended:
 //
 //                      partition   source   wanted
 //   first move         1           0        1
@@ -31,9 +32,10 @@ struct SlotRange {
   Slot first = 0;
   Slot last = 0;
   PartitionNumber partition = 0;  // the partition that receives new messages
-  // During a hand-over `source` still holds older messages, and `partition` delivers none of these slots.
+  // The hand-over in progress, or zero. Until it ends, `source` still holds older messages of these slots, and
+  // `partition` delivers no message of these slots.
   HandOverId hand_over = 0;
-  PartitionNumber source = 0;  // zero without a hand-over
+  PartitionNumber source = 0;  // the partition that hands the slots over; zero without a hand-over
   PartitionNumber wanted = 0;  // the final destination; differs from `partition` only during a hand-over
 
   std::size_t size() const { return last - first + 1u; }
@@ -52,34 +54,37 @@ struct SlotRange {
   }
 };
 
-// The map is a value: every change returns another one, so that catalogs and queues can share a map without copying it.
-// A change sets `wanted`, and hand-overs begin by themselves for the slots that are free to move.
+// Assigns every slot to a partition. Each change returns a new map, so catalogs and queues can share a map without
+// copying it. A change sets SlotRange::wanted, and starts a hand-over for each moved slot that is not in one already.
 struct SlotMap {
-  // Commands refuse to split a map into more ranges. Hand-overs that end in parts may exceed this, up to a range for
-  // each slot.
+  // The number of ranges beyond which commands refuse to split a map. Hand-overs that end for only some of their slots
+  // may exceed this limit, up to one range per slot.
   static constexpr std::size_t kRangesMax = 2048;
 
-  std::vector<SlotRange> ranges;  // ascending; they cover all slots, and neighbours differ in their state
-  HandOverId version = 0;         // grows whenever hand-overs begin, so no hand-over has a higher id
+  // Ranges that cover all slots, in ascending order. Adjacent ranges differ in their state.
+  std::vector<SlotRange> ranges;
+  HandOverId version = 0;  // grows whenever hand-overs begin, so no hand-over has a higher id
 
   // Returns a map that divides the slots equally among this many partitions.
   static SlotMap even(std::size_t partitions);
 
   // Whether the ranges cover all slots, and name only partitions below this number.
   bool is_valid(std::size_t partitions) const;
-  // `partitions`: the queue's total number of partitions. `in_use`: the number that are not retired.
+  // Checks the map's consistency. `partitions`: the queue's total number of partitions. `in_use`: the number of
+  // partitions that are not retired.
   void check_invariants(std::size_t partitions, std::size_t in_use) const;
   const SlotRange& range_of(Slot slot) const;
   // The number of slots whose new messages the partition gets.
   std::size_t slots_of(PartitionNumber partition) const;
-  // The partitions that hand slots over, ascending.
+  // Returns the partitions that are handing slots over, in ascending order.
   std::vector<PartitionNumber> sources() const;
 
-  // Moves the slots first..last to a partition. Requires: first <= last < kSlots.
+  // Returns a map in which the slots first..last move to partition `to`. Requires: first <= last < kSlots.
   SlotMap moved(Slot first, Slot last, PartitionNumber to) const;
-  // Gives equal shares to that many partitions, and moves as few slots as possible.
+  // Returns a map that divides the slots equally among `partitions` partitions, and moves as few slots as possible.
   SlotMap resized(std::size_t partitions) const;
-  // Ends the hand-over from the source, except for the slots in `busy`. Has no effect if it has ended already.
+  // Returns a map in which this hand-over from `source` has ended, except for the slots in `busy`. The map is unchanged
+  // if the hand-over has already ended.
   SlotMap ended(PartitionNumber source, HandOverId hand_over, std::span<const Slot> busy) const;
 
   friend bool operator==(const SlotMap&, const SlotMap&) = default;

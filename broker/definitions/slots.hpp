@@ -1,4 +1,4 @@
-// The hash slot of a key, exactly as in Redis Cluster, and the key of a message (docs/guides/partitioned-queues.md).
+// Maps keys and messages to hash slots, exactly as Redis Cluster maps keys (docs/guides/partitioned-queues.md).
 #pragma once
 
 #include <cstddef>
@@ -19,14 +19,16 @@ using Slot = std::uint16_t;
 inline constexpr std::size_t kSlots = 16'384;
 inline constexpr std::string_view kPartitionKeyHeader = "x-partition-key";
 
-// CRC-16/XMODEM of the key modulo kSlots. If there is text between the first '{' and the next '}', only that counts.
+// Returns the key's slot: its CRC-16/XMODEM modulo kSlots. If there is text between the first '{' and the next '}',
+// only that text is hashed.
 Slot key_slot(std::string_view key);
 
-// The slot of the header kPartitionKeyHeader, if there is one. `properties`: null if the message has none.
+// Returns the slot of the key in the x-partition-key header, or nullopt without that header. `properties` is null for a
+// message without properties.
 std::optional<Slot> header_slot(const amqp::PropertiesView* properties);
 
-// The slot of a message for the queue with this name: that of its header, or else of its routing key. Returns nullopt
-// if the message has no key, because the routing key is empty or the queue's name.
+// Returns the slot of a message in the named queue: the slot of its x-partition-key header (`of_header`), or else the
+// slot of its routing key. Returns nullopt if there is no such header and the routing key is empty or equals `queue`.
 std::optional<Slot> message_slot(std::string_view queue, std::string_view routing_key, std::optional<Slot> of_header);
 std::optional<Slot> message_slot(std::string_view queue, const Message& message);
 

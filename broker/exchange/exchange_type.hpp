@@ -18,18 +18,19 @@
 
 namespace warren::broker {
 
-// The part of a message that determines its route while bindings are unchanged. A route through several exchanges has
-// the greatest dependence among them.
+// Which part of a message determines its route, as long as the bindings are unchanged. For a route through several
+// exchanges, the highest of their values applies.
 enum class RouteDependence : std::uint8_t {
   none,     // all messages have the same route
   key,      // the route depends on the routing keys
-  message,  // properties of the message, or chance: the route cannot be cached
+  message,  // the route depends on message properties or on chance, so it cannot be cached
 };
 
 // The parts of a message that exchange types read.
 class RoutingInput {
  public:
-  // `keys`: the routing key, then those of CC and BCC. `properties`: null if there are none. `here`: this node.
+  // `keys`: the routing key, followed by the keys in the CC and BCC headers. `properties`: the message's properties, or
+  // null if it has none. `here`: the local node.
   RoutingInput(std::span<const std::string_view> keys, const amqp::PropertiesView* properties, NodeId here, Rng& rng)
       : keys_(keys), properties_(properties), local_node_(here), rng_(rng) {}
 
@@ -55,7 +56,7 @@ class RouteSink {
   RouteSink(std::vector<QueueRef>& queues, std::vector<const Exchange*>& exchanges, WorkBudget& work)
       : queues_(queues), exchanges_(exchanges), work_(work) {}
 
-  // Counts work beyond that of the added bindings.
+  // Charges the work budget for matching work, in addition to the cost of the added bindings.
   void spend(std::uint64_t units) { work_.spend(units); }
   // Whether the work budget is spent. An exchange type that can resume later should stop then.
   bool is_exhausted() const { return work_.spent(); }
@@ -84,11 +85,11 @@ class RouteSink {
   bool in_history_ = false;
 };
 
-// The progress of a route_part() that takes several steps. Only the exchange type interprets it.
+// Where an interrupted ExchangeType::route_part() continues in the next step. Only the exchange type interprets it.
 struct RouteProgress {
   std::size_t key = 0;                     // index of the current routing key
-  std::size_t key_offset = 0;              // offset in that key
-  std::uint64_t pass = 0;                  // identifies the message; 0: not started
+  std::size_t key_offset = 0;              // offset within the current routing key
+  std::uint64_t pass = 0;                  // identifies the message being routed; 0: routing has not started
   std::uint64_t version = 0;               // version of the exchange's bindings
   std::vector<const void*> reached_nodes;  // trie nodes that the key has reached so far
 
@@ -102,7 +103,8 @@ struct RouteProgress {
 // The bindings of one exchange, indexed for routing.
 class ExchangeType {
  public:
-  // A type with a history must depend on RouteDependence::message: a cached route would skip keep_in_history().
+  // `history_length`: how many messages the exchange stores for later bindings. If it is not 0, `depends_on` must be
+  // RouteDependence::message, because a cached route would skip RouteSink::keep_in_history().
   explicit ExchangeType(RouteDependence depends_on, std::uint64_t history_length = 0)
       : dependence_(depends_on), history_size_(history_length) {}
   virtual ~ExchangeType() = default;
@@ -118,15 +120,15 @@ class ExchangeType {
   // Whether a message follows only one of several suitable bindings, chosen by a hash or at random.
   virtual bool chooses_one() const { return false; }
 
-  // Adds a binding, whose address stays valid until it is removed. Bindings are added in the order of their numbers.
-  // The type may use type_links and type_data.
+  // Adds a binding, whose address stays valid until it is removed. Bindings are added in order of Binding::number. The
+  // exchange type may use the binding's type_links and type_data fields.
   virtual void add(Binding& binding) = 0;
-  // Requires: the binding was added.
+  // Removes a binding. Requires: the binding was added.
   virtual void remove(Binding& binding) = 0;
   // Adds every matching binding to the sink. Allocates no memory in steady state.
   virtual void route(const RoutingInput& input, RouteSink& sink) const = 0;
-  // Like route(), in parts. Returns false if the sink is exhausted: call again with the same input and progress.
-  // Bindings may change in between.
+  // Like route(), but may stop and return false when the sink's work budget is spent. The caller then calls it again
+  // with the same input and progress. Bindings may change between the calls.
   virtual bool route_part(const RoutingInput& input, RouteSink& sink, RouteProgress&) const {
     route(input, sink);
     return true;
@@ -142,7 +144,8 @@ class ExchangeType {
   std::uint64_t history_size_;
 };
 
-// Describes an exchange type. The checks return the text of a PRECONDITION_FAILED, or nothing if they pass.
+// Describes an exchange type. Its check functions return the text of a PRECONDITION_FAILED error, or nullopt on
+// success.
 struct ExchangeTypeInfo {
   std::string_view name;
   std::optional<std::string> (*check_arguments)(const amqp::Table& arguments);
@@ -150,7 +153,7 @@ struct ExchangeTypeInfo {
                                               DestinationKind destination);
   // Creates the routing state of an exchange. Requires: valid arguments.
   std::unique_ptr<ExchangeType> (*make)(const amqp::Table& arguments);
-  std::span<const std::string_view> arguments = {};  // the arguments specific to this type
+  std::span<const std::string_view> arguments = {};  // names of the exchange arguments specific to this type
 };
 
 std::optional<std::string> accept_any_arguments(const amqp::Table& arguments);

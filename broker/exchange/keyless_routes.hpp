@@ -12,23 +12,23 @@
 
 namespace warren::broker {
 
-// Messages without a key are unordered, so any partition may take one. A partition of the publisher's own shard is
-// cheapest, because the message then crosses no link. But if it always stayed there, one publisher would feed only some
-// of the consumers.
+// Chooses a partition for each message without a key. Such messages are unordered, so any partition may take them. A
+// partition on the publisher's shard is cheapest, but using only those would feed only some of the consumers.
 //
-// So a local partition gets only as many messages as its consumer will finish in a moment. All further ones go to all
-// partitions round-robin. A slow consumer never gets more than its round-robin share.
+// So a local partition gets only as many messages as its consumer will finish shortly, and the remaining messages go to
+// all partitions round-robin. A slow consumer never gets more than its round-robin share.
 class KeylessRoutes {
  public:
-  // Returns Partition::spare_capacity(); zero for a partition that is not on this shard.
+  // Returns how many more messages the partition's consumer will finish shortly (Partition::spare_capacity()), or zero
+  // if the partition is not on this shard.
   using SpareCapacity = std::function<std::size_t(QueueId partition)>;
 
   // Without `spare_capacity`, all messages are distributed round-robin. Requires: the catalog outlives this.
   KeylessRoutes(const Catalog& catalog, SpareCapacity spare_capacity)
       : catalog_(catalog), spare_capacity_(std::move(spare_capacity)) {}
 
-  // Must be called at the start of a step of the shard. The partitions get the messages of a step only at its end, so
-  // each is asked for its capacity once per step.
+  // Starts a new step of the shard, and must be called at the start of each step. Partitions receive a step's messages
+  // only at its end, so each partition is asked for its spare capacity once per step.
   void begin_step() { ++step_; }
   // Returns the partition for the next message. Requires: `queue` is the first partition of a partitioned queue.
   const QueueDefinition& choose(const QueueDefinition& queue);
@@ -37,14 +37,15 @@ class KeylessRoutes {
   // The routing state of a queue. Several queues may share one entry, depending on their ids.
   struct Route {
     std::uint32_t turn_messages = 0;  // messages distributed round-robin so far
-    std::uint64_t step = 0;           // the step for which the next three fields are valid
-    QueueId queue;                    // the first queue to use this entry in that step; others use round-robin
+    std::uint64_t step = 0;           // the shard step for which `queue`, `asked` and `capacity` are valid
+    QueueId queue;                    // the first queue to use this entry in `step`; other queues use round-robin
     std::size_t asked = 0;            // number of partitions asked for their capacity
     std::size_t capacity = 0;         // remaining capacity of the partition asked last
-    std::size_t partition = 0;        // the partition asked last; the next step continues after it
+    std::size_t partition = 0;        // the partition last asked for its capacity; the next step continues after it
   };
 
-  // Returns whether `route.partition` takes one more message.
+  // Looks for a local partition with spare capacity for one more message. On success, returns true and leaves that
+  // partition in `route.partition`.
   bool take_local(Route& route, const QueueDefinition& queue);
 
   const Catalog& catalog_;

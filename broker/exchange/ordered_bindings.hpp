@@ -1,4 +1,4 @@
-// The bindings of an exchange by number, for types that choose one of them.
+// An ordered list of an exchange's bindings, for exchange types that route each message to a single binding.
 #pragma once
 
 #include <algorithm>
@@ -10,17 +10,17 @@
 
 namespace warren::broker {
 
-// The index of a binding depends only on existing bindings, not on removed ones, so nodes with different histories make
-// the same choice.
+// An exchange's bindings, sorted by Binding::number. A binding's index does not depend on bindings that were removed,
+// so nodes with different histories choose the same binding for an index.
 class OrderedBindings {
  public:
   bool empty() const { return bindings_.empty(); }
   std::size_t size() const { return bindings_.size(); }
   const Binding& operator[](std::size_t index) const { return *bindings_[index]; }
 
-  // Requires: the binding has the highest number.
+  // Appends a binding. Requires: its Binding::number is higher than any in the list.
   void add(const Binding& binding) { bindings_.push_back(&binding); }
-  // Requires: the binding was added.
+  // Removes a binding. Requires: the binding was added.
   void remove(const Binding& binding) {
     bindings_.erase(std::ranges::lower_bound(bindings_, binding.number, {}, &Binding::number));
   }

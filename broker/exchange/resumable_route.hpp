@@ -15,13 +15,14 @@ namespace warren::broker {
 
 class ResumableRoute {
  public:
-  // Returns the queues like Router::route(), or nothing if the budget is spent first. The next call then continues, and
-  // must be for the same message; it begins again if the exchange or the keys have changed. Requires: at least one key.
+  // Returns the message's target queues like Router::route(), or nullopt if the work budget runs out first. The next
+  // call must then pass the same message. It continues the search, or restarts it if the exchange or the keys have
+  // changed. Requires: at least one key.
   std::optional<std::span<const QueueRef>> find(Router& router, const Exchange& exchange, const MessageRef& message,
                                                 std::vector<std::string> keys, Rng& rng, WorkBudget& work);
 
  private:
-  // The state of an interrupted search. The walk refers to the other fields.
+  // The state of an interrupted route search. `walk` points into the other fields.
   struct Interrupted {
     MessageRef message;
     amqp::PropertiesView properties;
@@ -29,7 +30,7 @@ class ResumableRoute {
     std::unique_ptr<RouteWalk> walk;
   };
 
-  std::unique_ptr<Interrupted> interrupted_;  // null: the last call has returned its queues
+  std::unique_ptr<Interrupted> interrupted_;  // the search to continue; null if the last find() completed
 };
 
 }  // namespace warren::broker

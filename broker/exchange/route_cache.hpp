@@ -16,8 +16,8 @@
 
 namespace warren::broker {
 
-// Holds at most limits::kRouteCacheEntriesMax routes, all of the same catalog version. A full cache drops all routes,
-// which costs less than tracking their use. It keeps its memory, so a steady state allocates none.
+// Caches up to limits::kRouteCacheEntriesMax routes, all for the same catalog version. A full cache drops all routes,
+// which is cheaper than tracking their use. It keeps its memory, so it does not allocate in steady state.
 class RouteCache {
  public:
   using Queues = std::span<const QueueRef>;
@@ -30,7 +30,8 @@ class RouteCache {
     }
   }
 
-  // Returns the cached route for this key, or the route that applies to every key. Valid until the cache changes.
+  // find() returns the cached queues for this routing key, and find_any_key() those of an exchange that ignores the
+  // key. Both return nullopt on a miss. The result is valid until the cache changes.
   std::optional<Queues> find(ExchangeId exchange, std::string_view key) const {
     return find(table_hash(key, exchange.value), exchange, key, false);
   }
@@ -38,7 +39,7 @@ class RouteCache {
     return find(hash_number(exchange.value), exchange, {}, true);
   }
 
-  // Requires: not cached yet. Routes to very many queues, and those of keys above 255 bytes, are not cached.
+  // Caches a route, unless it has very many queues or its key exceeds 255 bytes. Requires: it is not cached yet.
   void put(ExchangeId exchange, std::string_view key, Queues queues) {
     put(table_hash(key, exchange.value), exchange, key, false, queues);
   }
@@ -47,7 +48,7 @@ class RouteCache {
   std::size_t size() const { return size_; }
 
  private:
-  // A slot is in use if it has the current generation.
+  // An entry of the hash table. It is in use only if its `generation` equals generation_.
   struct Slot {
     std::uint64_t hash = 0;
     std::uint64_t generation = 0;

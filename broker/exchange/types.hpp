@@ -19,13 +19,14 @@ extern const ExchangeTypeInfo kTopicExchange;
 extern const ExchangeTypeInfo kHeadersExchange;
 extern const ExchangeTypeInfo kConsistentHashExchange;
 extern const ExchangeTypeInfo kRandomExchange;
-// Chooses only among queues of this node, so that publishing needs no hop to another node.
+// An exchange type that routes to a random bound queue on this node, so publishing needs no hop to another node.
 extern const ExchangeTypeInfo kLocalRandomExchange;
 extern const ExchangeTypeInfo kModulusHashExchange;
-// Only marks the messages to store. The controller's shard keeps the history.
+// An exchange type that replays recent messages to new bindings. It only marks the messages to store; the controller's
+// shard keeps the history.
 extern const ExchangeTypeInfo kRecentHistoryExchange;
-// Routes to all bindings, except messages that have already passed the downstream broker or too many brokers. A message
-// lists the brokers that it has passed in a header.
+// An exchange type for federation. It routes a message to all bindings, unless the message has already passed through
+// the downstream broker or through too many brokers, according to a header that lists them.
 extern const ExchangeTypeInfo kFederationUpstream;
 
 }  // namespace warren::broker

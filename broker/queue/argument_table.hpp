@@ -1,4 +1,4 @@
-// The x-arguments of queues, each with its check, effect and help text, and the effect of policies.
+// The table of queue x-arguments, with the validation, effect and help text of each, and the effect of policies.
 #pragma once
 
 #include <cstdint>
@@ -20,10 +20,11 @@ using ArgumentError = std::optional<std::string>;
 using QueueTypeSet = std::uint8_t;
 constexpr QueueTypeSet set_of(QueueType type) { return static_cast<QueueTypeSet>(1u << static_cast<unsigned>(type)); }
 
-// The management UI shows this help beside the field for an argument, and for the policy key of the same name without
+// The help text that the management UI shows for a queue argument, and for the policy key of the same name without
 // "x-".
 struct ArgumentHelp {
-  std::string_view value;  // "integer", "number", "text" or "boolean", or the allowed values separated by spaces
+  // The kind of value: "integer", "number", "text" or "boolean", or else the allowed values separated by spaces.
+  std::string_view value;
   std::string_view meaning;
 };
 inline constexpr std::string_view kNotNeeded = "Accepted for compatibility with RabbitMQ; has no effect.";
@@ -39,8 +40,8 @@ struct ArgumentSpec {
   ArgumentHelp help;
   QueueTypeSet accepted_by = 0;
   QueueTypeSet ignored_by = 0;  // types that ignore the argument; types in neither set refuse it
-  bool may_be_omitted = false;  // a redeclaration may omit it, since the node may have added it by default
-  // For a non-negative integer that is out of range, RabbitMQ sends the error of `check` without "invalid arg ...".
+  bool may_be_omitted = false;  // a redeclaration may omit the argument, which the node may have added as a default
+  // Whether the error for an out-of-range, non-negative integer omits the prefix "invalid arg ...", as in RabbitMQ.
   bool has_own_range_error = false;
 };
 
@@ -76,12 +77,11 @@ ArgumentError check_bool(const amqp::Value& value);
 // wins; for other keys, the argument takes precedence. Ignores unknown keys and invalid values.
 void add_policy(const amqp::Table& policy, const amqp::Table& arguments, QueueSettings& settings);
 
-// Applies the policy settings that are specific to quorum queues: the delivery limit (or else the default limit)
-// and the overflow behavior. Requires: add_policy() has run, or there is no policy and `policy` is
-// empty.
+// Applies the policy settings that are specific to quorum queues: the delivery limit (or else the default limit) and
+// the overflow behavior. Requires: add_policy() has run, or there is no policy and `policy` is empty.
 void add_quorum_rules(const amqp::Table& policy, const amqp::Table& arguments, QueueSettings& settings);
 
-// Applies each of the policy's keys for the retry delay, unless the queue has the corresponding argument.
+// Applies the policy's retry delay keys to `settings`, except where the queue sets the corresponding argument.
 void add_retry_keys(const amqp::Table& policy, const amqp::Table& arguments, QueueSettings& settings);
 
 // Decides whether the queue keeps a message whose dead letter reaches no queue. `policy`: null if there is none.

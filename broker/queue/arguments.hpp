@@ -19,12 +19,13 @@ Result<QueueSettings, ClientError> check_arguments(std::string_view queue, std::
                                                    const amqp::Table& arguments,
                                                    QueueType default_type = QueueType::classic);
 
-// Checks a queue's arguments, and the properties that its type requires. Every queue that any release has stored
-// passes, so imports and restores use this check.
+// Checks a queue's arguments, and the properties that its type requires. Accepts every queue that an earlier release
+// could have stored, so imports and restores use this check.
 std::optional<ClientError> check_queue_definition(const QueueDefinition& wanted, std::string_view vhost);
-// Checks x-delivery-rate, which check_queue_definition() does not.
+// Validates the queue's x-delivery-rate argument, which check_queue_definition() skips.
 std::optional<ClientError> check_delivery_rate(const QueueDefinition& wanted, std::string_view vhost);
-// Checks a queue that a client's declaration would create. Adds the restrictions that earlier releases lacked.
+// Checks a queue that a client's declaration would create, including restrictions that earlier releases did not
+// enforce.
 std::optional<ClientError> check_new_queue(const QueueDefinition& wanted, std::string_view vhost);
 
 // Returns the settings of a declared queue under its effective policy (null: none). Arguments that would fail the
@@ -35,16 +36,16 @@ QueueSettings settings_of(const QueueDefinition& definition, const amqp::Table* 
 // Returns an error if this version has no implementation of the queue's type. Such a queue can only be deleted.
 std::optional<ClientError> check_type_supported(const QueueDefinition& queue, std::string_view vhost);
 
-// Returns an error if declaring `wanted` is not equivalent to `existing`, whose former arguments count too.
-// `wanted.exclusive_owner` is the declaring session if it asks for an exclusive queue, else none. `is_relaxed`: an
-// existing quorum queue may be redeclared as a classic queue.
+// Returns an error if the declaration `wanted` does not match the `existing` queue. Former values of updated arguments
+// also match. `wanted.exclusive_owner` is the declaring session for an exclusive queue, and otherwise empty. If
+// `is_relaxed`, an existing quorum queue may be redeclared as a classic queue.
 std::optional<ClientError> check_equivalence(const QueueDefinition& existing, const QueueDefinition& wanted,
                                              std::string_view vhost, bool is_relaxed = false);
 
 struct ConsumerArguments {
   std::int32_t priority = 0;
   bool cancel_on_failover = false;  // the consumer is cancelled when the queue's owner changes
-  // The consumer's own x-consumer-timeout, which replaces those of its queue and node. 0 if it is not set.
+  // The consumer's x-consumer-timeout, which overrides the queue's and the node's timeout. 0 if it is not set.
   std::uint32_t ack_limit_ms = 0;
 };
 // The ack_limit_ms of a consumer that has asked for no limit, or for one of more than 49 days.

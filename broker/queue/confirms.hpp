@@ -29,22 +29,23 @@
 
 namespace warren::broker {
 
-// Returns when the published message may bypass the WAL and go directly to the store. A crash can lose such a message
-// while later WAL records survive. If a client moves messages between queues, one of those records may be its ack of
-// the original, so both would be lost. A client in confirm mode is safe, because it acks only after the confirm, when
-// the new message is stored. Without confirms, the risk is taken only for a queue with a backlog, and in a transaction
-// never.
+// Returns under which conditions the published message may bypass the WAL and go directly to the store. A crash can
+// lose such a message while later WAL records survive. If a client moves messages between queues, one of those records
+// may be its ack of the original, so both messages would be lost. A client in confirm mode is safe, because it acks
+// only after the confirm, when the new message is stored. Without confirms, a message bypasses the WAL only if its
+// queue has a backlog. A message in a transaction never does.
 inline WalBypass wal_bypass_for(const Enqueue& publish) {
   if (publish.needs_wal) return WalBypass::never;
   return publish.wants_confirm() ? WalBypass::in_backlog_or_if_long : WalBypass::in_backlog;
 }
 
-// Tells up to which WAL write the records of a queue are durable. That is the last fsynced write, unless the store has
-// yet to commit messages of this queue that bypassed the WAL. Recovery treats each queue separately, so such a gap does
-// not endanger the later records of other queues.
+// Computes the last WAL write up to which a queue's records are durable. That is the last fsynced write, unless the
+// store has yet to commit messages of this queue that bypassed the WAL. Recovery treats each queue separately, so such
+// messages do not endanger the later records of other queues.
 struct DurableWrites {
   std::uint64_t synced = 0;
-  // For each queue with such messages, the first write that they belong to. Null: there are none.
+  // For each queue, the first WAL write with a message that bypassed the WAL and is not in the store yet. Null if there
+  // are no such messages.
   const std::map<QueueId, std::uint64_t>* first_unstored = nullptr;
 
   std::uint64_t of(QueueId queue) const {
@@ -70,8 +71,8 @@ class BatchConfirms {
   // Adds a confirm for a publish whose message the queue has accepted earlier. That message may be neither fsynced nor
   // replicated yet, so the confirm waits for all of the queue's records so far.
   void accept_repeat(const Enqueue& publish, QueueId queue, bool is_durable, QueueEffects& effects);
-  // Deduplicates a publish that the resender has numbered, using the sender table. Returns true if the publish is new:
-  // the caller enqueues it, and calls accept() or reject(). Otherwise it is answered here, and must not be enqueued.
+  // Checks in the sender table whether a numbered publish is a resend. Returns true if it is new; the caller then
+  // enqueues it, and calls accept() or reject(). Otherwise this call answers the publish, which must not be enqueued.
   bool admit(Enqueue& publish, SenderTable& senders, QueueRef queue, bool is_durable, QueueEffects& effects);
   // Drops the collected confirms and nacks for the sessions of `node`, because those sessions no longer exist.
   void drop_node(NodeId node);
@@ -80,7 +81,8 @@ class BatchConfirms {
   std::size_t heap_bytes() const { return runs_.capacity() * sizeof(Run); }
 
  private:
-  // `confirm` is sent with the queue's other events, and `confirm_recorded` only when the batch is durable.
+  // The reply to a publish. `confirm` is sent with the queue's other events, and `confirm_recorded` only once the batch
+  // is durable.
   enum class Answer : std::uint8_t { confirm, confirm_recorded, reject };
   struct Run {
     SessionRef session;
@@ -131,8 +133,8 @@ std::uint64_t durable_on_mirrors(const Mirrors& mirrors, std::uint64_t last_batc
 class PendingConfirms {
  public:
   struct Pending {
-    std::uint64_t write = 0;  // the WAL write with the record; 0: none, the message is only on mirrors
-    std::uint64_t batch = 0;  // the replication batch with the record; 0: none, the queue has no mirrors
+    std::uint64_t write = 0;  // the WAL write with the message's record; 0 if only mirrors store the message
+    std::uint64_t batch = 0;  // the replication batch with the message's record; 0 if the queue has no mirrors
     Instant since = 0;        // when the confirm began to wait
     AddressedEvent event;
   };
@@ -170,17 +172,18 @@ class PendingConfirms {
     for (std::size_t left = pending_.size(); left > 0; --left)
       if (Pending one = pending_.pop_front(); one.event.to.node != node) pending_.push_back(std::move(one));
   }
-  // Whether the oldest confirm is delayed only by mirrors that have not got beyond `durable_batch`. False while the
-  // confirm also waits for the local fsync. Requires: not empty.
+  // Whether the oldest confirm waits only for mirrors, because its batch is later than `durable_batch`. False while the
+  // confirm also waits for the local fsync. Requires: !empty().
   bool waits_beyond(std::uint64_t durable_batch) const {
     return front().write <= durable_write_ && durable_batch < front().batch;
   }
-  // `released_batch`: the last result of release() that was not 0. `last_batch`: the last batch that was sent.
+  // Checks the consistency of the pending confirms. `released_batch`: the last nonzero result of release().
+  // `last_batch`: the last replication batch that was sent.
   void check_invariants(std::uint64_t released_batch, std::uint64_t last_batch) const;
 
  private:
   std::uint64_t durable_write_ = 0;
-  Ring<Pending> pending_;  // ascending by batch
+  Ring<Pending> pending_;  // the waiting confirms, in ascending order of replication batch
 };
 
 }  // namespace warren::broker

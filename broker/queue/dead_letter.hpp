@@ -18,14 +18,14 @@ namespace warren::broker {
 // Decodes the message's AMQP properties. Requires: the properties were validated when the message was published.
 amqp::Properties properties_of(const Message& message);
 
-// Returns the keys by which the message was last routed, with CC and BCC.
+// Returns the routing keys with which the message was last routed, including its CC and BCC keys.
 std::vector<std::string> last_routing_keys(const Message& message);
 
 // Returns the keys by which to route a dead letter: the target's key, or else last_routing_keys().
 std::vector<std::string> dead_letter_keys(const Message& message, const DeadLetterTarget& target);
 
-// Returns the dead letter for a message of `queue`. It has the target's exchange and routing key, no expiration, and an
-// x-death history that continues the one in the message, even if a client sent that. A history longer than
+// Builds the dead letter for a message of `queue`. The result uses the target's exchange and routing key, has no
+// expiration, and extends the message's x-death history, even if a client supplied that history. A history longer than
 // limits::kAddedListBytesMax loses its oldest parts. Requires: the properties were checked when the message was
 // published.
 MessageRef make_dead_letter(const Message& message, std::string_view queue, DeathReason reason,
@@ -48,15 +48,16 @@ bool has_overlong_history(const Message& dead_letter);
 // Returns the message as if a client had republished it, so that cycle detection ignores its earlier x-death entries.
 MessageRef without_recent_deaths(MessageRef message);
 
-// Returns the message as it must enter `queue` to get a full new round of attempts there. It loses an x-delivery-count
-// that a client has copied into it. If it has died in that queue before, and has been through a retry loop, the counts
-// in its x-death history return to zero, because applications count attempts with them.
+// Returns the message with its retry counters reset, so that it gets a full new round of attempts in `queue`. Removes
+// any x-delivery-count header that a client has copied into it. If the message has died in that queue before and has
+// been through a retry loop, also zeroes its x-death counts, because applications count attempts with them.
 MessageRef with_new_attempts(MessageRef message, std::string_view queue);
 
 // A dead letter that is being sent back (redriven) to the queue that dead-lettered it.
 struct RedrivenMessage {
-  std::string queue;   // the queue that dead-lettered the message most recently
-  MessageRef message;  // with its exchange and routing key from that queue; see also with_new_attempts()
+  std::string queue;  // the queue that dead-lettered the message most recently
+  // The message, with the exchange and routing key that it had in `queue`. See also with_new_attempts().
+  MessageRef message;
 };
 
 // Prepares a dead letter for its return to the queue that dead-lettered it. Returns none if the message has no x-death

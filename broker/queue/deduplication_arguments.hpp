@@ -22,7 +22,7 @@ struct InvalidDeduplication {
 
 // Checks the deduplication settings among queue arguments or in a policy.
 std::optional<InvalidDeduplication> check_deduplication_values(const amqp::Table& table);
-// Checks the values, and that a queue of this kind can deduplicate.
+// Checks the queue's deduplication arguments, and that this kind of queue supports deduplication.
 std::optional<InvalidDeduplication> check_deduplication_of(const QueueDefinition& wanted);
 
 // Whether the arguments, or else the policy, turn deduplication on. `policy`: null if there is none.

@@ -1,4 +1,4 @@
-// The delivery rules that one FIFO queue has, according to its settings.
+// Selects and owns the delivery rules of one FIFO queue, according to its settings.
 #pragma once
 
 #include <array>
@@ -15,10 +15,10 @@ namespace warren::broker {
 // redeliveries, or limit its rate. Most queues have no rule, and do not allocate this object.
 class DeliveryRules {
  public:
-  // The number of kinds of rules. A queue has at most one of each.
+  // The number of kinds of delivery rules. A queue uses at most one rule of each kind.
   static constexpr std::size_t kKinds = 4;
 
-  // Whether a queue with these settings has any rule.
+  // Whether a queue with these settings needs any delivery rule.
   static bool are_needed(const QueueSettings& settings);
 
   // Requires: the messages outlive this.
@@ -36,8 +36,8 @@ class DeliveryRules {
 
  private:
   FifoMessages& messages_;
-  HeldBack held_back_;                                         // outlives the rules, which refer to its groups
-  std::array<std::unique_ptr<DeliveryRule>, kKinds> by_kind_;  // null: the queue has no rule of this kind
+  HeldBack held_back_;  // the messages that the rules hold back; must outlive the rules, which refer to it
+  std::array<std::unique_ptr<DeliveryRule>, kKinds> by_kind_;  // the rule of each kind, or null if unused
   std::array<DeliveryRule*, kKinds> present_{};  // the non-null entries of by_kind_; the first count_ are valid
   std::size_t count_ = 0;
 };

@@ -11,8 +11,8 @@ namespace warren::broker {
 class DroppedMessages {
  public:
   bool empty() const { return levels_.empty(); }
-  // Takes the messages of one priority. Frees them at once if they are few and small, and otherwise leaves them to
-  // free_some().
+  // Takes ownership of a queue's messages of one priority. Frees them at once if they are few and small, and otherwise
+  // leaves them to free_some().
   void add(PriorityLevel priority);
   // Frees messages until the budget is spent.
   void free_some(WorkBudget& work);

@@ -1,4 +1,4 @@
-// The output of Queue::step(). The caller carries it out.
+// The outputs of Queue::step(), such as events and WAL records, on which the caller must act.
 #pragma once
 
 #include <optional>
@@ -39,14 +39,15 @@ constexpr RemovalReason removal_reason(DeathReason reason) {
   return kReasons[static_cast<std::size_t>(reason)];
 }
 
-// The session id of the dead-letter service. A queue addresses the service on its own shard, so it needs no node or
-// shard. Its Delivery has no message, and a ticket as its position; see DeadMessages::end_batch().
+// The session id of the dead-letter service. A queue always addresses the service on its own shard, so the address
+// needs no node or shard. A Delivery to this session contains no message, and its position is a ticket from
+// DeadMessages::end_batch().
 inline constexpr SessionId kDeadLetterSession = session_id(Service::dead_letters);
 // The channel on which the dead-letter service publishes at-most-once dead letters, which it never retries. It requests
 // confirms for them only to count the lost ones.
 inline constexpr ChannelRef kAtMostOnceChannel{1, 2};
 
-// A publish that a queue with reject-publish-dlx has rejected. The caller dead-letters it at most once.
+// A publish that a queue in overflow mode reject-publish-dlx has rejected. The caller dead-letters it at most once.
 struct RejectedPublish {
   MessageRef message;
   QueueId queue;
@@ -77,7 +78,7 @@ struct QueueEffects {
   std::vector<DeletionRequest>& deletions;
   // Records for the WAL, in order. Requires: the caller has called begin().
   WalRecordWriter& wal;
-  // Events to send once the WAL records are durable. Queues append with send_when_durable().
+  // Events to send once the WAL records are durable. Queues must append to this list through send_when_durable().
   std::vector<AddressedEvent>& events_when_durable;
   // Chunks to delete from the store.
   std::vector<ChunkKey>& erased_chunks;
@@ -89,10 +90,10 @@ struct QueueEffects {
   QueuePhase phase = QueuePhase::serving;
   // How long the queue waits for an unresponsive node.
   Instant wait_limit_ms = timeouts::kDefaultWaitLimit_ms;
-  FeatureLevel feature_level = kFeatureLevel;  // the level that the catalog has committed
-  // Takes the messages of a purged or deleted queue. Null: the queue frees them within the call.
+  FeatureLevel feature_level = kFeatureLevel;  // the cluster's feature level, as committed in the catalog
+  // Receives the messages of a purged or deleted queue, to free them later. If null, the queue frees them at once.
   DroppedMessages* dropped = nullptr;
-  // Counters of the queue and of all queues of the shard. Null: nothing is counted.
+  // The message counters of this queue (`counts`) and of the whole shard (`host_counts`). If null, nothing is counted.
   MessageCounts* counts = nullptr;
   QueueHostCounts* host_counts = nullptr;
   // The shard's reserve, from which consumers can enlarge their delivery windows. Must outlive the queue. Null:
@@ -106,9 +107,9 @@ struct QueueEffects {
   StreamContext* streams = nullptr;
   // The shard's recorder of messages that are removed without an ack. Null: removals are not recorded.
   RemovalRecorder* removals = nullptr;
-  // Only for tick(): the nodes that are down or unreachable, but whose processes may still run.
+  // The nodes that are down or unreachable, but whose processes may still run. Valid only in tick().
   std::span<const NodeId> away_nodes = {};
-  // Only for end_batch(): the nodes that the catalog lists as running.
+  // The nodes that the catalog lists as running. Valid only in end_batch().
   std::span<const NodeId> running_nodes = {};
 
   // Accepts a client's queue.delete by adding a DeletionRequest. `ready`: the message count for queue.delete-ok.
@@ -125,7 +126,8 @@ struct QueueEffects {
     if (host_counts != nullptr)
       ++host_counts->dead[static_cast<std::size_t>(strategy)][static_cast<std::size_t>(reason)];
   }
-  // Must be called for every removal of messages that no consumer has acked, unless the messages are dead-lettered.
+  // Reports removed messages to the RemovalRecorder. Must be called whenever messages are removed without a consumer's
+  // ack, unless they are dead-lettered.
   void record_removal(RemovalReason reason, QueueId queue, std::uint64_t messages = 1) {
     if (removals != nullptr) removals->record(reason, queue, messages);
   }
@@ -137,7 +139,8 @@ struct QueueEffects {
     count(&MessageCounts::disk_reads, number);
     if (host_counts != nullptr) host_counts->disk_reads += number;
   }
-  // If several queues share `events_when_durable`, this list names the queue of each event, and `queue` is this one.
+  // The queue of each event in `events_when_durable`, if several queues share that list; otherwise null. `queue` is the
+  // id that send_when_durable() appends here.
   std::vector<QueueId>* queues_of_events = nullptr;
   QueueId queue = {};
 

@@ -12,16 +12,17 @@
 
 namespace warren::broker {
 
-// The limit on the former values of one argument. The declared value is always kept, and otherwise the latest ones.
+// The maximum number of former values remembered for one queue argument. The originally declared value is always kept,
+// along with the most recent values.
 inline constexpr std::size_t kFormerValuesMax = 8;
 
-// Whether two values of an argument mean the same.
+// Whether two values of the named queue argument are equivalent. A null pointer stands for an absent argument.
 bool is_same_argument(std::string_view name, const amqp::Value* one, const amqp::Value* other);
 
 bool is_former_argument(const amqp::Table& former, std::string_view name, const amqp::Value* value);
 void add_former_argument(amqp::Table& former, std::string_view name, const amqp::Value* value);
 
-// Whether the table is a valid QueueControls::former_arguments, as described at the top of this file.
+// Whether the table is a valid QueueControls::former_arguments, which maps argument names to arrays of former values.
 bool are_former_arguments(const amqp::Table& table);
 
 }  // namespace warren::broker

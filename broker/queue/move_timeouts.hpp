@@ -1,14 +1,14 @@
 // The timeouts involved when a queue moves to another node, and how they depend on each other.
 //
-// They belong to five modules, but none can be changed alone. Each assertion below names what would go wrong.
+// The timeouts belong to five modules, but none can be changed alone. Each assertion below names what would go wrong.
 #pragma once
 
 #include "base/time.hpp"
 
 namespace warren::broker::timeouts {
 
-// The default *wait limit* (`cluster_publish_timeout`): how long clients wait for an unavailable queue before they are
-// refused (decision 33). No other timeout in this file refuses clients; those only decide which node serves them.
+// The default wait limit (`cluster_publish_timeout`): how long clients wait for an unavailable queue before they are
+// refused (decision 33). The other timeouts in this file only decide which node serves the clients.
 inline constexpr Instant kDefaultWaitLimit_ms = 60'000;
 
 // ---- at the owner ----
@@ -23,8 +23,9 @@ inline constexpr Instant kTransfersAtStop_ms = 2500;
 
 // ---- at the shards that send commands to the queue ----
 
-// How long a shard waits for the answer to a Barrier before it releases the consumers' held commands and resends the
-// Barrier. This is far longer than two network hops take, and shorter than the clients' wait limit.
+// How long a shard waits for the reply to a Barrier (the marker that keeps commands in order when a queue moves). It
+// then releases the consumers' held commands and resends the Barrier. This is far longer than two network hops take,
+// and shorter than the clients' wait limit.
 inline constexpr Instant kBarrier_ms = 2000;
 
 // ---- at the new owner ----

@@ -1,4 +1,4 @@
-// The phases of a queue on its owner. shard/queues/queue_gate says what happens to each input in each of them.
+// The phases of a queue on its owner. shard/queues/queue_gate defines how each input is handled in each phase.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +9,7 @@ namespace warren::broker {
 enum class QueuePhase : std::uint8_t {
   candidate,     // the queue's election is not decided, so its messages may be outdated
   suspended,     // an operator suspended the queue at node startup, because serving it crashes the process
-  deleting,      // the queue has proposed its deletion, or a veto of a deletion, and awaits the result
+  deleting,      // the queue has proposed its deletion, or vetoed one, and awaits the controller's result
   transferring,  // the queue is quiescing, so that a mirror can take over
   no_majority,   // a majority of the queue's members is not reachable
   serving,

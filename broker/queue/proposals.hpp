@@ -10,14 +10,15 @@
 
 namespace warren::broker {
 
-// A catalog command for the controller, which answers with ProposalReply unless `from` is none. DeleteOwnedQueue and
+// A catalog command for the controller. The session `from`, if set, receives a ProposalReply. DeleteOwnedQueue and
 // VetoDeletion are answered with DeletionResult instead, and their `from` names only a node and a shard.
 struct CatalogProposal {
   SessionRef from;
   ChannelRef channel;
   Command command;
-  std::string user = {};    // user who requested the change; empty: the broker itself
-  bool is_barrier = false;  // ignore `command`, and reply once all shards have applied the current catalog
+  std::string user = {};  // user who requested the change; empty: the broker itself
+  // If true, `command` is ignored, and the reply waits until all shards have applied the catalog.
+  bool is_barrier = false;
 };
 
 // A restricted view of the proposal list that accepts only commands that name the owner's epoch. Queues, replicators,
@@ -28,7 +29,8 @@ class OwnerProposals {
   // Requires: the list outlives this.
   OwnerProposals(std::vector<CatalogProposal>& list) : list_(list) {}  // NOLINT(google-explicit-constructor)
 
-  // `from` and `user`: see CatalogProposal.
+  // Proposes a command. `from`: the recipient of the reply, if any. `user`: who requested the change; empty for the
+  // broker itself.
   template <OwnerCommand Kind>
   void add(Kind command, SessionRef from = {}, std::string user = {}) const {
     list_.push_back({.from = from, .channel = {}, .command = std::move(command), .user = std::move(user)});

@@ -42,10 +42,11 @@ struct QueueStats {
   std::uint64_t consumers = 0;
   std::uint64_t ready_body_bytes = 0;
   std::uint64_t footprint_bytes = 0;  // memory use, including messages; a shared message counts in each queue
-  // Part of `unacked`: messages that no client has, and that wait until their dead letters are confirmed.
+  // The part of `unacked` that no client holds: messages that wait until their dead letters are confirmed.
   std::uint64_t unconfirmed_dead = 0;
-  std::int64_t overdue_ms = 0;                           // delayed queue only: how long its first message has been due
-  std::optional<DeduplicationStats> deduplication = {};  // none: the queue does not deduplicate
+  std::int64_t overdue_ms = 0;  // how long a delayed queue's first message has been due; 0 for other queues
+  // Deduplication statistics, or nullopt if the queue does not deduplicate.
+  std::optional<DeduplicationStats> deduplication = {};
 };
 
 // Statistics on a queue's messages: how many are in memory, how large the unacked ones are, and how many are
@@ -54,19 +55,19 @@ struct MessageBreakdown {
   std::uint64_t ready_in_memory = 0;
   std::uint64_t unacked_in_memory = 0;
   std::uint64_t unacked_body_bytes = 0;
-  std::uint64_t persistent = 0;  // includes all paged-out messages of a durable queue
+  std::uint64_t persistent = 0;  // number of persistent messages, counting all paged-out ones of a durable queue
 };
 
 // The state of a queue that operators can see besides its counts. The pointers are valid until the queue's next input.
 struct QueueDescription {
-  const Message* next_message = nullptr;            // null: no message is ready, or the first one is paged out
+  const Message* next_message = nullptr;            // the first ready message; null if there is none or it is paged out
   bool can_deliver = false;                         // at least one consumer can receive a message now
-  const QueueConsumer* active_consumer = nullptr;   // null unless the queue has a single active consumer
-  const Partition* partition = nullptr;             // null unless the queue is a partition
-  const StreamLog* stream_log = nullptr;            // null unless the queue is a stream
-  const DeliveryCounts* delivery_counts = nullptr;  // null unless the queue has counted a requeue
-  bool is_throttled = false;  // a pause or the rate limit holds deliveries back, not the consumers
-  bool awaits_retry = false;  // a partition delivers nothing until a retry delay has passed
+  const QueueConsumer* active_consumer = nullptr;   // the single active consumer, or null if there is none
+  const Partition* partition = nullptr;             // the queue's partition state, or null if it is not a partition
+  const StreamLog* stream_log = nullptr;            // the stream's log, or null if the queue is not a stream
+  const DeliveryCounts* delivery_counts = nullptr;  // the requeue counts; null if no requeue was counted
+  bool is_throttled = false;  // deliveries are held back by a pause or the rate limit, rather than by consumers
+  bool awaits_retry = false;  // the queue is a partition that is blocked until a retry delay has passed
   // Identifies the latest message that a client requeued for at least the second time: its message_id, or else its
   // correlation_id. Empty if there is no such message, or it has neither.
   std::string_view repeated_message_id = {};
@@ -79,20 +80,22 @@ struct WaitingMessages {
   std::int64_t oldest_age_s = 0;
   // How many more messages of the usual size the length limits allow, or nullopt if no limit applies.
   std::optional<std::uint64_t> room = {};
-  bool drops_when_full = false;                   // false: a full queue rejects publishes
-  std::optional<std::int64_t> expires_in_s = {};  // until the next message expires; none: it has no TTL
+  bool drops_when_full = false;  // whether a full queue drops its oldest message instead of rejecting publishes
+  // Seconds until the next ready message expires, or nullopt if that message has no TTL.
+  std::optional<std::int64_t> expires_in_s = {};
   bool has_dead_letter_target = false;
   bool are_held_back = false;  // no ready message is deliverable now, for example because of a retry delay
 };
 
-// The interface of all queue types. The caller passes the commands of a batch to step() in one or more runs, then calls
-// end_batch() once, and tick() when next_deadline() has passed. A DeletionRequest results from end_batch(), a Delete or
-// a Cancel, so the caller ends a run after each of these two commands. No function is called once per message.
+// The interface of all queue types. The caller passes a batch of commands to step() in one or more calls, then calls
+// end_batch() once, and calls tick() when next_deadline() has passed. A Delete or a Cancel can produce a
+// DeletionRequest, as can end_batch(), so either command must be the last in its step() call. No function is called
+// once per message.
 class Queue {
  public:
   virtual ~Queue() = default;
 
-  // Processes a run of commands. The queue may move data out of `commands`.
+  // Processes commands in order. The queue may move data out of `commands`.
   virtual void step(std::span<AddressedCommand> commands, const Now& now, QueueEffects& effects) = 0;
   // Sends confirms, delivers requeued messages, and requests the deletion of an unused queue. Requires: called after
   // each batch of commands.
@@ -101,15 +104,16 @@ class Queue {
   virtual void tick(const Now& now, QueueEffects& effects) = 0;
   // The time when tick() is due, or kNever.
   virtual Instant next_deadline() const = 0;
-  // Applies a new policy. Messages keep their deadlines, and the queue its declared properties. Requires: end_batch()
-  // follows.
+  // Applies new settings after a policy change. Existing messages keep their deadlines, and the queue keeps its
+  // declared properties. Requires: end_batch() follows.
   virtual void apply_settings(const QueueSettings& settings, const Now& now, QueueEffects& effects) = 0;
   // Cancels all consumers, sends the pending confirms and drops all messages. No call may follow.
   virtual void on_deleted(QueueEffects& effects) = 0;
 
-  // Called when a node is down. Removes the consumers of its sessions and requeues their unacked messages, without
-  // notifying them. Returns whether there were any. If the node's process may still run (`ended` is false), its
-  // consumers may return, and the queue does not count as unused until then. Requires: end_batch() follows.
+  // Called when a node is down. Removes the consumers of that node's sessions and requeues their unacked messages,
+  // without notifying the sessions. Returns whether there was anything to remove. If the node's process may still run
+  // (`ended` is false), its consumers may return, so the queue does not count as unused yet. Requires: end_batch()
+  // follows.
   virtual bool on_node_down(NodeId node, const Now& now, QueueEffects& effects, bool ended) = 0;
   // Called when the process of a node that was down has ended. Returns whether the queue was waiting for its consumers.
   // Requires: end_batch() follows.
@@ -117,14 +121,16 @@ class Queue {
   // Tells a new owner that the former owner had consumers on these nodes. They may subscribe again, so the queue does
   // not count as unused yet.
   virtual void await_consumers(std::span<const NodeId>, const Now&) {}
-  // Adds the unacked deliveries of each consumer to the count of its session. A stream keeps no records of them.
+  // Adds each consumer's number of unacked deliveries to its session's entry in the map. A stream adds
+  // nothing, because it keeps no record of its deliveries.
   virtual void count_unacked(std::map<SessionRef, std::uint64_t>&) const {}
-  // Returns a StreamCommitted event to the stream that sent it, in this or an earlier epoch, once the wait for the WAL
-  // and the members has ended. Requires: end_batch() follows.
+  // Passes a StreamCommitted event back to the stream that sent it, in this or an earlier epoch, once the event has
+  // finished waiting for the WAL and the members. Requires: end_batch() follows.
   virtual void on_committed(const StreamCommitted&, const Now&) {}
 
-  // The dead or due messages, for the shard's dead-letter service; null if there are none. The pointer is valid until
-  // end_batch(), take_contents() or on_deleted(). After the service has changed them, end_batch() must follow.
+  // The messages that the shard's dead-letter service must publish (dead messages, or delayed messages that are due),
+  // or null if there are none. The pointer is valid until end_batch(), take_contents() or on_deleted(). After the
+  // service has changed them, end_batch() must follow.
   virtual DeadMessages* dead_messages() const { return nullptr; }
   // Moves the dead messages out, so that they outlive the queue. Only on_deleted() may follow.
   virtual std::unique_ptr<DeadMessages> take_dead_messages() { return nullptr; }
@@ -154,12 +160,13 @@ class Queue {
   // Returns only the message counts, which is cheaper than stats().
   virtual QueueDepth depth() const = 0;
   virtual QueueStats stats() const = 0;
-  // Takes time proportional to the number of unacked messages, because it visits each of them.
+  // Returns memory and persistence statistics on the messages. Takes time proportional to the number of unacked
+  // messages.
   virtual MessageBreakdown breakdown() const = 0;
   virtual QueueDescription describe() const { return {}; }
   virtual WaitingMessages waiting(const Now&) const { return {}; }
 
-  // See Shard::check_invariants().
+  // Checks the queue's internal consistency; see Shard::check_invariants().
   virtual void check_invariants() const {}
 };
 

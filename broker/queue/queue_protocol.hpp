@@ -35,8 +35,9 @@ using ConsumerId = Id<struct ConsumerKind, std::uint32_t>;
 // A consumer's number, assigned by its queue in ConsumeOk. The session uses it from then on.
 using ConsumerHandle = Id<struct ConsumerHandleKind, std::uint64_t>;
 
-// Several consumers on one channel may receive the same stream message. So stream deliveries and acks carry a *receipt*
-// instead of a position: the consumer's handle (32 bits), and the number of earlier deliveries to that consumer.
+// Builds the *receipt* that stream deliveries and acks carry instead of a position, because several consumers on one
+// channel may receive the same message. It combines the consumer's handle (32 bits) with the number of earlier
+// deliveries to that consumer.
 constexpr Position stream_receipt(ConsumerHandle handle, std::uint32_t number) { return handle.value << 32 | number; }
 constexpr ConsumerHandle handle_of_receipt(Position receipt) { return ConsumerHandle(receipt >> 32); }
 
@@ -51,37 +52,42 @@ constexpr ProducerId producer_of(ChannelRef channel) { return channel.serial; }
 
 // Where a publish comes from. The values are sent between nodes.
 enum class PublishOrigin : std::uint8_t {
-  client,     // also a shovel or federation link, a dead letter, or a delayed message that is due
-  migration,  // moved from another broker: never a duplicate, and rejected rather than displace a newer message
-  broker,     // replayed by Warren: never a duplicate
-  moved,      // by an operator from another queue: never a duplicate, and rejected if the queue is full (kGuardedMoves)
+  client,  // a client, shovel or federation link, a dead letter, or a delayed message that is due
+  // Migrated from another broker. The message is never dropped as a duplicate, and is rejected if it would displace a
+  // newer message.
+  migration,
+  broker,  // replayed by Warren itself; never dropped as a duplicate
+  // Moved from another queue by an operator. The message is never dropped as a duplicate, and is rejected if the queue
+  // is full (feature kGuardedMoves).
+  moved,
 };
 
 struct Enqueue {
   MessageRef message;
   SessionRef publisher;
   ChannelRef channel;
-  std::uint64_t sequence = 0;  // 0: no confirm is wanted
+  std::uint64_t sequence = 0;  // the publish's sequence number for its confirm; 0 if no confirm is wanted
   bool redelivered = false;    // a client may already have received the message from another queue
   PublishOrigin origin = PublishOrigin::client;
-  // The message must not bypass the WAL, because a removal that depends on it does not wait for its confirm: an ack in
-  // the same transaction, or the removal of a dead letter from its source queue.
+  // Whether the message must go through the WAL, because its original is removed without waiting for the confirm: by an
+  // ack in the same transaction, or by the source queue of a dead letter.
   bool needs_wal = false;
   RouteBasis route = {};
   // The remaining fields apply only to publishes that the resender has numbered (is_numbered()).
-  bool starts = false;            // all earlier publishes of this producer have been answered
-  bool is_awaited = false;        // a client waits for the confirm
-  bool is_refused = false;        // the owner's shard wants the queue to reject it; not sent between nodes
-  bool is_late = false;           // addressed to a former epoch; set by the owner's shard, not sent between nodes
-  bool may_be_duplicate = false;  // the queue may already hold it; set by the queue, not sent between nodes
-  Epoch repeats_from = {};        // for a resend, the epoch of the first attempt; otherwise none
+  bool starts = false;      // all earlier publishes of this producer have been answered
+  bool is_awaited = false;  // a client waits for the confirm
+  bool is_refused = false;  // the owner's shard wants the queue to reject this publish; not sent between nodes
+  bool is_late = false;     // the publish was sent to a former epoch; set by the owner's shard, not sent between nodes
+  // Whether the queue may already hold this message. Set by the queue, and not sent between nodes.
+  bool may_be_duplicate = false;
+  Epoch repeats_from = {};  // the epoch of the first attempt if this publish is a resend; otherwise empty
 
   bool is_numbered() const { return publisher.id == session_id(Service::resender); }
   // Whether the original publisher expects a confirm or nack for this message.
   bool wants_confirm() const { return is_numbered() ? is_awaited : sequence != 0; }
 };
 
-// The size of the record of an unacked delivery in its queue, which stays in memory when the message is paged out.
+// The bytes that a queue needs to track one unacked delivery. They stay in use even when the message is paged out.
 inline constexpr std::size_t kQueueUnackedBytes = 64;
 
 // Registers a consumer. The reply is ConsumeOk or ConsumeRefused.
@@ -92,14 +98,14 @@ struct Consume {
   std::string tag;
   amqp::Table arguments;
   std::int32_t priority = 0;
-  std::uint16_t prefetch = 0;  // 0: no limit
+  std::uint16_t prefetch = 0;  // the maximum number of unacked deliveries; 0: no limit
   bool no_ack = false;
   bool exclusive = false;
-  bool paused = false;  // starts paused (see Pause)
+  bool paused = false;  // the consumer starts with its deliveries paused (see Pause)
 };
 
 // Removes a consumer. The reply is CancelOk, which follows all deliveries to the consumer. Its unacked messages stay
-// with the channel. If it was the last one of an auto-delete queue, the reply also waits for the deletion.
+// with the channel. For the last consumer of an auto-delete queue, the reply also waits for the queue's deletion.
 struct Cancel {
   SessionRef session;
   ChannelRef channel;
@@ -107,7 +113,7 @@ struct Cancel {
   ConsumerHandle handle;
 };
 
-// Takes one message. The reply is GetReply.
+// Fetches one message for basic.get. The reply is GetReply.
 struct Get {
   SessionRef session;
   ChannelRef channel;
@@ -116,9 +122,9 @@ struct Get {
 
 enum class AckOutcome : std::uint8_t {
   acked,
-  requeued,     // reject or nack with requeue, recover, end of the channel: marked as redelivered
+  requeued,     // reject or nack with requeue, recover, or channel close; the message is marked as redelivered
   rejected,     // reject or nack without requeue: dead-lettered or dropped
-  undelivered,  // never reached the client: marked only if a later message was delivered meanwhile
+  undelivered,  // the client never got the message; marked as redelivered only if a later message was delivered
 };
 
 // Why messages are requeued.
@@ -126,7 +132,7 @@ enum class RequeueCause : std::uint8_t {
   nack,  // basic.nack or basic.recover
   reject,
   channel_end,  // the channel has closed; the range may include messages of other channels
-  broker,       // like channel_end, but the client has not caused it, so no delivery limit counts it
+  broker,       // the channel ended, but the client did not cause it, so no delivery limit counts the requeue
 };
 
 // Applies an outcome to the unacked messages of the channel at positions first..last.
@@ -139,15 +145,15 @@ struct Ack {
   RequeueCause cause = RequeueCause::nack;
 };
 
-// Reports to the new owner of a quorum queue which messages of earlier epochs the channel has not acked. Follows the
-// Consume.
+// Tells the new owner of a quorum queue which messages from earlier epochs the channel still holds unacked. It is sent
+// after the consumer's Consume command.
 struct Reclaim {
   static constexpr std::size_t kRangesMax = 1024;
 
   SessionRef session;
   ChannelRef channel;
-  ConsumerId consumer;                     // none: delivered by basic.get
-  std::vector<PositionRange> ranges = {};  // ascending
+  ConsumerId consumer;                     // the consumer that received the messages; empty for basic.get
+  std::vector<PositionRange> ranges = {};  // the positions of the unacked messages, in ascending order
 };
 
 // Returns `bytes` to a consumer's flow control window, after that many bytes were written to the consumer's socket.
@@ -170,7 +176,7 @@ struct Inspect {
   SessionRef session;
   ChannelRef channel;
   bool declared = false;
-  bool counts_demand = false;  // the reply counts only consumers that can receive, and have a priority of 0 or more
+  bool counts_demand = false;  // count only the consumers that can receive now and have a priority of 0 or more
 };
 
 // Removes the ready messages. The reply is PurgeReply.
@@ -189,7 +195,7 @@ struct Delete {
   std::string user = {};  // the session's user, for the queue.deleted event
 };
 
-// Identifies a consumer in all partitions of its queue. Zero: none.
+// Identifies one consumer across all partitions of its queue. Zero means no consumer.
 using ConsumerIdentity = std::uint64_t;
 
 inline ConsumerIdentity consumer_identity(const SessionRef& session, ChannelRef channel, std::string_view tag) {
@@ -205,12 +211,12 @@ struct PartitionClaim {
   ChannelRef channel;
   ConsumerId consumer;
   ConsumerIdentity expected = 0;
-  // If not zero, this command is not a claim. The consumer acknowledges the ActiveConsumer::activation with this
-  // number, and has finished requeuing the messages that it is going to requeue.
+  // If not zero, the command claims nothing. Instead, the consumer acknowledges the ActiveConsumer::activation with
+  // this number, and reports that it has finished requeuing messages.
   std::uint32_t confirmed = 0;
 };
 
-// Tells a partition that the sending shard has sent its last publish that was routed by a slot map older than
+// Tells a partition that the sending shard will send no more publishes that were routed by a slot map older than
 // `version`.
 struct RoutesFlushed {
   NodeId node;
@@ -226,8 +232,8 @@ struct ReclaimsSent {
   ShardIndex shards = 0;  // the number of shards on `node`
 };
 
-// A marker that a shard sends to a queue that has moved, on the same route as its earlier commands. The reply,
-// BarrierPassed, proves that those commands have arrived. It changes nothing in the queue
+// A marker that a shard sends to a queue that has moved, on the same route as the shard's earlier commands. The reply,
+// BarrierPassed, proves that those commands have arrived. The marker changes nothing in the queue
 // (shard/routing/order_barriers.hpp).
 struct Barrier {
   SessionRef session;
@@ -242,8 +248,8 @@ struct AddressedCommand {
   QueueCommand command;
 };
 
-// Returns whether the command is valid for a queue whose epoch has changed since it was sent. Messages and positions
-// stay valid. Consumers of the former epoch are gone, and sessions repeat requests that got no reply.
+// Returns whether the command stays valid if the queue's epoch has changed since it was sent. Only publishes and acks
+// do: the former epoch's consumers are gone, and sessions repeat requests that got no reply.
 inline bool valid_across_epochs(const QueueCommand& command) {
   return std::holds_alternative<Enqueue>(command) || std::holds_alternative<Ack>(command);
 }
@@ -267,7 +273,8 @@ inline bool has_long_properties(const Message& message) {
   return message.properties().size() > limits::kShortPropertiesBytesMax;
 }
 
-// The units of WorkBudget that a queue may need to search long properties, as it does for a deduplication key.
+// The WorkBudget units to charge for searching the message's properties, as for a deduplication key. Zero if the
+// properties are short.
 inline std::uint64_t property_units(const Message& message) {
   constexpr std::size_t kBytesPerUnit = 4;
   const std::size_t bytes = message.properties().size();
@@ -303,15 +310,15 @@ struct PublishConfirmed {
   std::uint64_t last = 0;
 };
 
-// The publishes first..last of the channel get a nack: the queue is full, or cannot promise that it keeps them.
+// Nacks the publishes first..last of the channel, because the queue is full or cannot guarantee to keep them.
 struct PublishRejected {
   ChannelRef channel;
   std::uint64_t first = 0;
   std::uint64_t last = 0;
 };
 
-// Some numbered publishes of this producer will get no answer unless they are resent: the queue has moved, or an
-// earlier publish is missing. The resender resends them when it learns of the new owner or the lost connection.
+// Tells the resender that some of this producer's publishes must be resent to get an answer, because the queue has
+// moved or an earlier publish is missing. The resender does so when it learns of the new owner or the lost connection.
 struct ResendRequested {
   ProducerId producer = 0;
 };
@@ -321,18 +328,18 @@ struct ResendRequested {
 struct StreamCommitted {
   QueueId stream;
   std::uint64_t ticket = 0;
-  bool is_committed = true;  // false: the wait was abandoned, and the outcome is unknown
+  bool is_committed = true;  // false if the wait for the commit was abandoned, so the outcome is unknown
 };
 
 // Whether a queue has processed a request. Between nodes, every value but `processed` arrives as `undeliverable`.
 enum class RequestStatus : std::uint8_t {
   processed,
   undeliverable,  // the queue is deleted, cannot serve, or has no reachable owner; the catalog shows which
-  uncertain,      // the owner has processed it, but a replica that may have taken over has not
-  abandoned,      // the queue only waits for its dead letters before it is deleted
+  uncertain,      // the owner has processed the request, but a replica that may have taken over has not
+  abandoned,      // the queue is about to be deleted, and only waits for its dead letters to be confirmed
 };
 
-// The queue has processed every command before the Barrier.
+// The reply to a Barrier: the queue has processed every command that was sent before it.
 struct BarrierPassed {
   QueueRef queue;
   RequestStatus status = RequestStatus::processed;
@@ -350,22 +357,22 @@ struct ConsumeRefused {
   QueueRef queue;
   ChannelRef channel;
   ConsumerId consumer;
-  RequestStatus status = RequestStatus::processed;  // if `processed`, an exclusive consumer is the cause
+  RequestStatus status = RequestStatus::processed;  // `processed` means refused because of an exclusive consumer
 };
 
 struct CancelOk {
   QueueRef queue;
   ChannelRef channel;
   ConsumerId consumer;
-  bool has_deleted_queue = false;  // this was the last consumer of an auto-delete queue
+  bool has_deleted_queue = false;  // the cancel deleted an auto-delete queue by removing its last consumer
 };
 
 struct GetReply {
-  MessageRef message;  // null if the queue is empty
+  MessageRef message;  // the fetched message, or null if the queue is empty
   QueueRef queue;
   Position position = 0;
   ChannelRef channel;
-  std::uint32_t remaining = 0;  // ready messages left
+  std::uint32_t remaining = 0;  // the number of ready messages left in the queue
   bool redelivered = false;
   bool no_ack = false;
   RequestStatus status = RequestStatus::processed;
@@ -394,8 +401,8 @@ struct DeleteReply {
     in_use,
     not_empty,
     failed,  // the controller has not committed the deletion
-    gone,    // the request has not reached the queue: it was deleted before, or its owner is unreachable
-    agreed,  // the queue is a partition and agrees; it vetoes the deletion if the conditions stop holding
+    gone,    // the request did not reach the queue, which was already deleted or whose owner is unreachable
+    agreed,  // a partition agrees to the deletion, but will veto it if if-unused or if-empty stops holding
   };
   QueueRef queue;
   ChannelRef channel;
@@ -404,14 +411,14 @@ struct DeleteReply {
   std::string failure = {};  // why the deletion failed, for the client
 };
 
-// The consumer is paused. All earlier deliveries to it precede this event.
+// The reply to Pause: the consumer is paused, and all earlier deliveries to it precede this event.
 struct PauseOk {
   QueueRef queue;
   ChannelRef channel;
   ConsumerId consumer;
 };
 
-// The queue was deleted while it had this consumer.
+// Tells a session that its consumer was cancelled because the queue was deleted.
 struct ConsumerCancelled {
   QueueRef queue;
   ChannelRef channel;
@@ -426,7 +433,7 @@ struct ActiveConsumer {
   ConsumerId consumer;
   ConsumerIdentity active = 0;
   std::uint32_t activation = 0;  // counts the changes of the active consumer
-  NodeId active_node = {};       // the node that the active consumer is connected to; none if there is none
+  NodeId active_node = {};       // the node to which the active consumer is connected; empty without an active consumer
 };
 
 using QueueEvent = std::variant<Delivery, PublishConfirmed, PublishRejected, ConsumeOk, ConsumeRefused, CancelOk,

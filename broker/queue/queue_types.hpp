@@ -24,7 +24,7 @@ struct QueueTypeInfo {
   std::unique_ptr<Queue> (*make)(QueueRef ref, const QueueSettings& settings, const Now& now);
 };
 
-// Returns the name that clients use for the type; "unknown" for a value of a newer version.
+// Returns the type's name as clients spell it, or "unknown" for a type that only a newer Warren version knows.
 std::string_view queue_type_name(QueueType type);
 // Returns the queue type with this name, even a RabbitMQ type that is not implemented here. Any other name gives
 // QueueType::unknown.

@@ -22,26 +22,26 @@ namespace warren::broker {
 
 // A queue and the name of its vhost, valid until the catalog changes.
 struct QueueInVhost {
-  const QueueDefinition* queue = nullptr;  // null: there is no such queue
+  const QueueDefinition* queue = nullptr;  // the queue's definition, or null if the queue does not exist
   std::string_view vhost = {};
 };
 
 // An incident of unrequested message loss: the recent removals from one queue for one reason.
 struct RemovalIncident {
   RemovalReason reason = RemovalReason::damaged;
-  bool is_kept = false;  // the queue keeps the messages and retries instead; `messages` stays 0
-  QueueId queue = {};    // none: this incident sums up the queues beyond kQueuesPerReasonMax
+  bool is_kept = false;  // the queue keeps and retries the messages instead of removing them; `messages` stays 0
+  QueueId queue = {};    // the affected queue; empty if the incident sums up the queues beyond kQueuesPerReasonMax
   std::string vhost = {};
-  std::string subject = {};    // "queue 'q' in vhost '/'"; still available after the queue is deleted
+  std::string subject = {};    // the queue as log text, such as "queue 'q' in vhost '/'"; outlives the queue
   std::uint64_t messages = 0;  // the number of messages removed since the incident began
 
   std::uint64_t logged_messages = 0;  // how many of `messages` have been reported in the log
-  bool is_logged = false;             // nothing has happened since the last log line
+  bool is_logged = false;             // whether the log is up to date with this incident
   Instant next_line_at = 0;           // the earliest time for the next log line
-  Instant ends_at = kNever;           // when the incident is forgotten; kNever: it was updated in this step
+  Instant ends_at = kNever;           // when the incident is forgotten; kNever if it was updated in this step
 };
 
-// Returns what has happened to `messages` messages of the incident, as a clause that follows its subject.
+// Describes what has happened to `messages` messages of the incident, as text to append to `incident.subject`.
 std::string describe(const RemovalIncident& incident, std::uint64_t messages);
 
 class RemovalRecorder {
@@ -51,8 +51,8 @@ class RemovalRecorder {
   static constexpr Instant kLineInterval_ms = 60'000;
   // An incident ends this long after its last removal.
   static constexpr Instant kRemembered_ms = 300'000;
-  // An incident with `is_kept` ends this long after its last report. The queue retries every few seconds, so this long
-  // without a report means that the cause is fixed.
+  // How long an incident with `is_kept` is remembered after its last report. The queue retries every few seconds, so
+  // this much time without a report means that the cause is fixed.
   static constexpr Instant kKeptRemembered_ms = 10'000;
 
   // `catalog`: the shard's Catalog, a type that this layer may not include. Requires: the catalog outlives this.
@@ -92,7 +92,8 @@ class RemovalRecorder {
 
   std::function<QueueInVhost(QueueId)> find_queue_;
   RemovalCounts counts_;
-  std::vector<RemovalIncident> incidents_;  // at most kQueuesPerReasonMax + 1 with the same `reason` and `is_kept`
+  // The recent incidents. At most kQueuesPerReasonMax + 1 of them share the same `reason` and `is_kept`.
+  std::vector<RemovalIncident> incidents_;
   Instant deadline_ = kNever;
 };
 

@@ -8,10 +8,10 @@ namespace warren::broker {
 // Why a queue to which a message was routed does not exist.
 enum class Absence : std::uint8_t {
   // The queue was deleted after the message was routed. The message may be confirmed and dropped, because the deletion
-  // would have taken it anyway.
+  // would have removed it anyway.
   deleted_since,
   // The route may have been out of date, or the queue was declared on the losing side of a split brain. Another queue
-  // may have its name and bindings, so the message must be nacked or routed again.
+  // may now have the same name and bindings, so the message must be nacked or routed again.
   unknown,
 };
 
@@ -20,13 +20,13 @@ enum class Absence : std::uint8_t {
 class RouteBasis {
  public:
   RouteBasis() = default;
-  // The definitions were current, and belonged to this generation (GenerationHistory::current).
+  // Returns the basis for a route computed from current definitions of this generation (GenerationHistory::current).
   static RouteBasis current_in(std::uint64_t generation) { return RouteBasis(tag_of(generation)); }
-  // The definitions were current on the peer that has sent the message. Nodes of different generations exchange no
-  // messages.
+  // Returns the basis for a route computed from definitions that were current on the sending peer. It needs no
+  // generation, because nodes of different generations exchange no messages.
   static RouteBasis current_on_peer() { return RouteBasis(kOnPeer); }
 
-  // Returns why a queue of the route is missing. `generation` is that of the catalog that lacks the queue.
+  // Returns why a queue on the route is missing. `generation`: the generation of the catalog that lacks the queue.
   Absence explain_absence(std::uint64_t generation) const {
     return tag_ == kOnPeer || tag_ == tag_of(generation) ? Absence::deleted_since : Absence::unknown;
   }

@@ -19,8 +19,8 @@ extern const ExchangeTypeInfo kDelayedExchange;
 
 inline bool is_delayed(const ExchangeDefinition& exchange) { return exchange.type == kDelayedExchangeType; }
 
-// Returns the type that checks and matches the bindings of any exchange, delayed or not. Returns null if the exchange's
-// own type is unknown.
+// Returns the exchange type that checks and matches this exchange's bindings: x-delayed-type for a delayed exchange,
+// and otherwise the exchange's own type. Returns null if the exchange's own type is unknown.
 const ExchangeTypeInfo* routing_type_of(const ExchangeDefinition& exchange);
 
 // Returns how many messages the hidden queue of a delayed exchange may hold, or nullopt if there is no limit.

@@ -29,13 +29,15 @@ struct MessageFilter {
 
   std::vector<HeaderCondition> headers = {};
   std::string routing_key = {};
-  std::string body_text = {};  // occurs anywhere in the body
+  std::string body_text = {};  // text that must occur somewhere in the body
   // Bounds on the time of the message's arrival in the queue, in seconds since 1970. The publisher's timestamp is
   // ignored. A message whose arrival was not recorded matches no bound.
   std::uint64_t before_s = 0;
   std::uint64_t since_s = 0;
-  Position only_position = 0;  // selects one message. A node below feature level 4 would ignore it
-  ArrivalTimes arrivals = {};  // the scanned queue's marks; set by its owner, not sent between nodes
+  // Matches only the message at this position; 0 matches any. Nodes below feature level 4 ignore this condition.
+  Position only_position = 0;
+  // The scanned queue's arrival times, for the time bounds. Set by the queue's owner, and not sent between nodes.
+  ArrivalTimes arrivals = {};
 
   bool empty() const {
     return headers.empty() && routing_key.empty() && body_text.empty() && before_s == 0 && since_s == 0 &&

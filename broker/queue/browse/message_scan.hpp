@@ -44,9 +44,9 @@ class MessageScan final : private ReadyVisitor {
   // Scans until the work budget is spent or enough results wait for take(). Appends chunk read requests to `loads`; the
   // chunk reader applies the filter. Requires: `queue` is the one passed to the constructor.
   void step(const Queue& queue, WorkBudget& work, std::vector<ChunkRequest>& loads);
-  // `matches`: the messages of a requested chunk that passed the filter.
+  // Adds the results from a requested chunk. `matches`: the chunk's messages that passed the filter.
   void on_chunk_loaded(const Queue& queue, const ChunkRequest& load, const std::vector<StoredMessage>& matches);
-  // Returns the next result in the order of delivery. None: it is not known yet, or the scan is finished.
+  // Returns the next matching message in delivery order, or nullopt if it is not known yet or the scan is finished.
   std::optional<FoundMessage> take();
 
   bool is_finished() const { return has_visited_all_ && parts_.empty(); }
@@ -61,7 +61,7 @@ class MessageScan final : private ReadyVisitor {
   // The results from one chunk, or from consecutive messages in memory.
   struct Part {
     Priority priority = 0;
-    Position chunk = 0;  // the chunk's first position; 0: messages in memory
+    Position chunk = 0;  // the chunk's first position, or 0 if the messages are in memory
     bool is_loading = false;
     bool is_requested = false;
     PositionSet wanted = {};  // the positions in the chunk that the scan covers
@@ -80,7 +80,7 @@ class MessageScan final : private ReadyVisitor {
   std::deque<Part> parts_;
   std::size_t found_bytes_ = 0;  // the memory size of the results in parts_
   std::uint64_t scanned_ = 0;
-  WorkBudget* work_ = nullptr;  // during step()
+  WorkBudget* work_ = nullptr;  // the budget of the running step(); valid only during that call
   bool has_visited_all_ = false;
 };
 

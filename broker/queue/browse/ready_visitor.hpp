@@ -13,7 +13,7 @@ namespace warren::broker {
 class ReadyVisitor {
  public:
   virtual bool on_message(const QueuedMessage& queued) = 0;
-  // Called for paged-out messages: those in `range` that the stored chunk `chunk` still holds.
+  // Called for the paged-out messages in `range` that remain in the chunk that starts at position `chunk`.
   virtual bool on_paged(Position chunk, PositionRange range) = 0;
 
  protected:

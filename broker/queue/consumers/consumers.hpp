@@ -1,4 +1,4 @@
-// The consumers of one queue, and their turns to receive messages.
+// The consumers of one queue, and the round-robin order in which they receive messages.
 #pragma once
 
 #include <cstddef>
@@ -19,14 +19,15 @@ struct QueueConsumer {
   SessionRef session;
   ChannelRef channel;
   ConsumerId id;
-  ConsumerHandle handle;  // none: this entry is free
+  ConsumerHandle handle;  // the queue's id for this consumer; empty if the entry is unused
   ConsumerIdentity identity = 0;
   std::int64_t window_bytes = 0;  // the flow-control window: bytes that may still be delivered, including `loan`
   WindowReserve::Loan loan = {};
   std::int32_t priority = 0;
   std::uint32_t unacked = 0;
   std::uint32_t unacked_max = 0;
-  std::uint32_t long_property_bytes = 0;  // bytes of long properties delivered since the last add_window()
+  // Property bytes delivered since the last add_window(), in messages for which has_long_properties() is true.
+  std::uint32_t long_property_bytes = 0;
   bool no_ack = false;
   bool exclusive = false;
   bool paused = false;
@@ -39,7 +40,8 @@ struct QueueConsumer {
     const bool has_window = window_bytes > 0 && long_property_bytes < limits::kConsumerWindowBytes;
     return !paused && !is_deferred && has_window && unacked < unacked_max;
   }
-  // Counts a delivery. A consumer that has used up its window borrows from `reserve`, if there is one.
+  // Charges a delivery to the consumer's flow-control window and unacked count. If the window is used up, borrows extra
+  // window from `reserve`, unless that is null.
   void on_delivered(const Message& message, WindowReserve* reserve, bool is_mirrored) {
     window_bytes -= delivery_window_bytes(message);
     if (window_bytes <= 0 && reserve != nullptr && !loan) {
@@ -50,8 +52,8 @@ struct QueueConsumer {
       long_property_bytes += static_cast<std::uint32_t>(message.properties().size());
     if (!no_ack) ++unacked;
   }
-  // Adds `bytes` to the flow-control window and ends a deferral. Repays the loan once the window is positive without
-  // it.
+  // Adds `bytes` to the flow-control window and clears is_deferred. Returns any borrowed window (`loan`) to the reserve
+  // once the window is positive without it.
   void add_window(std::int64_t bytes) {
     is_deferred = false;
     long_property_bytes = 0;
@@ -74,9 +76,9 @@ class Consumers {
       : last_serial_(first_serial), single_active_(single_active) {}
 
   std::size_t size() const { return size_; }
-  // Whether the rules for exclusive consumers allow one more.
+  // Whether a new consumer, exclusive or not, can be added without violating a consumer's exclusive access.
   bool can_add(bool exclusive) const;
-  // Requires: can_add(). The handle identifies the consumer and is never reused.
+  // Adds a consumer and returns its handle, which is never reused. Requires: can_add().
   ConsumerHandle add(const Consume& consume);
   // Removes a consumer, and returns whether it existed. If `cancel` carries no handle, the consumer is found by
   // session, channel and consumer id.
@@ -103,8 +105,8 @@ class Consumers {
   // Returns the consumer whose turn it is, or null. The pointer is valid until the next call. If `deferred` is given,
   // consumers of backlogged sessions are skipped and registered there under `queue`.
   QueueConsumer* next(DeferredConsumers* deferred = nullptr, QueueId queue = {});
-  // Counts a delivery, which may end the turn. A consumer that has used up its window borrows from `reserve`, if there
-  // is one. Requires: next() has just returned this consumer.
+  // Counts a delivery, which may end the consumer's round-robin turn. If its flow-control window is used up, the
+  // consumer borrows from `reserve`, unless that is null. Requires: next() has just returned this consumer.
   void on_delivered(QueueConsumer& consumer, const Message& message, WindowReserve* reserve = nullptr,
                     bool is_mirrored = false);
 
@@ -112,7 +114,8 @@ class Consumers {
   // many consumers, one message per turn would cost a system call per message. A turn then covers several messages, but
   // few compared to each consumer's share of the burst.
   void end_batch(Instant now, bool has_backlog);
-  // Must be called before next(). Resets the turn length to one message if the burst of deliveries has paused.
+  // Resets the round-robin turn length to one message if a burst of deliveries has paused. Must be called before
+  // next().
   void begin_deliveries(Instant now) {
     if (run_ > 1 && now - flood_seen_at_ > kFloodPause_ms) run_ = 1;
   }
@@ -125,11 +128,11 @@ class Consumers {
   // Pauses or resumes deliveries to the consumer. Returns the consumer, or null if the handle is unknown.
   const QueueConsumer* pause(ConsumerHandle handle, bool paused);
 
-  // Whether a consumer can receive now.
+  // Whether at least one consumer can receive a message now.
   bool can_receive() const;
   // Counts the consumers that can receive now, and have a priority of 0 or more.
   std::size_t count_waiting() const;
-  // With single_active: the consumer that receives, or null.
+  // Returns the single active consumer, or null if there is none.
   const QueueConsumer* active() const;
 
   template <class Visit>
@@ -153,7 +156,7 @@ class Consumers {
   QueueConsumer* find(ConsumerHandle handle);
   void clear_lines();
   PriorityGroup& group_of(std::int32_t priority);
-  // Appends the consumer to its line if it can receive.
+  // Appends the consumer to the round-robin line of its priority, if it can receive messages.
   void make_eligible(QueueConsumer& consumer);
   void leave_group(const QueueConsumer& consumer);
   void remove(QueueConsumer& consumer);
@@ -161,11 +164,11 @@ class Consumers {
 
   std::vector<QueueConsumer> entries_;
   std::vector<std::uint32_t> free_entries_;
-  std::vector<PriorityGroup> groups_;  // highest priority first
-  std::size_t first_group_ = 0;        // the lines of all groups before this index are empty
+  std::vector<PriorityGroup> groups_;  // the consumers grouped by priority, highest first
+  std::size_t first_group_ = 0;        // index into groups_; the round-robin lines of all earlier groups are empty
   std::size_t size_ = 0;
   std::uint32_t last_serial_ = 0;
-  ConsumerHandle active_;  // with single_active: the consumer that receives
+  ConsumerHandle active_;  // the single active consumer, if single_active_ is set
   ConsumerHandle exclusive_;
   Instant flood_seen_at_ = 0;
   std::uint32_t flood_ = 0;     // deliveries in the current burst
@@ -173,7 +176,7 @@ class Consumers {
   std::uint8_t run_ = 1;        // the number of messages per turn
   std::uint8_t in_run_ = 0;     // deliveries in the current turn
   bool single_active_;
-  bool is_chosen_outside_ = false;  // implies single_active_
+  bool is_chosen_outside_ = false;  // only activate() chooses the active consumer; implies single_active_
 };
 
 }  // namespace warren::broker

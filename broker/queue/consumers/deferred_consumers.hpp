@@ -19,10 +19,10 @@ class DeferredConsumers {
  public:
   struct Consumer {
     QueueId queue;
-    ConsumerHandle handle;  // may have been cancelled since
+    ConsumerHandle handle;  // the consumer, which may have been cancelled since it was deferred
   };
 
-  // No session is backlogged, and no consumer is deferred.
+  // Whether no session is backlogged and no consumer is deferred.
   bool idle() const { return sessions_.empty(); }
   void set_backlogged(const SessionRef& session) { sessions_[session].is_backlogged = true; }
 
@@ -52,7 +52,7 @@ class DeferredConsumers {
  private:
   struct DeferredSession {
     bool is_backlogged = false;
-    Ring<Consumer> consumers;  // in the order in which they were deferred
+    Ring<Consumer> consumers;  // the session's deferred consumers, oldest first
   };
 
   std::map<SessionRef, DeferredSession> sessions_;

@@ -17,7 +17,8 @@ class WindowReserve {
   };
 
  public:
-  // A loan of extra window. Destroying or resetting it returns the bytes to the reserve. Null: no loan.
+  // A loan of extra flow-control window, or null for no loan. Destroying or resetting it returns the bytes to the
+  // reserve.
   using Loan = std::unique_ptr<WindowReserve, Repay>;
 
   // `self`: the node of the shard.

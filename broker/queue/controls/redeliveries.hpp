@@ -30,7 +30,8 @@
 
 namespace warren::broker {
 
-// Invariant after on_head_changed(): while a message is held back for the tail, the queue has a ready message.
+// Counts how often each message is requeued, and applies the delivery limit and the retry delay. After
+// on_head_changed(), a message is held back for the tail of the queue only if the queue has a ready message.
 class Redeliveries final : public DeliveryRule {
  public:
   // Requires: both arguments outlive this.
@@ -44,24 +45,26 @@ class Redeliveries final : public DeliveryRule {
   void release_all() override;
 
   bool prepare_head() override { return blocked_until_ == kNever; }
-  // Releases the messages that have waited their turn at the tail, and discards the spent ones.
+  // Releases the held-back messages whose turn at the tail has come, and discards messages that exceed the delivery
+  // limit or were rejected.
   void on_head_changed(const DeadLettering& dead_lettering, QueueEffects& effects) override;
   std::uint32_t delivery_count(const QueuedMessage& queued) const override;
 
   bool take_requeued(UnackedMessage& message) override;
-  // Increments the delivery count of each message that was taken, and then requeues it at the head or the tail, delays
-  // it, or marks it to be discarded. Requires: on_head_changed() follows.
+  // Increments the delivery count of each message from take_requeued(), and then requeues it at the head or the tail,
+  // delays it, or marks it to be discarded. Requires: on_head_changed() follows.
   void end_requeue(RequeueCause cause, bool may_be_in_use, const Now& now) override;
-  // A rejected message stays in the queue until its dead letter is confirmed, which may take long. In a quorum queue a
-  // special delivery count marks it, so that a later owner dead-letters it again instead of delivering it.
+  // Marks a rejected message of a quorum queue with a special delivery count. The message stays in the queue until its
+  // dead letter is confirmed, and the mark makes a later owner dead-letter it again instead of delivering it.
   void on_rejected(Position position) override;
 
-  // Releases a bounded number of the messages whose delay has passed. deadline() stays in the past if more are due.
+  // Releases a bounded number of the messages whose retry delay has passed. deadline() stays in the past if more are
+  // due.
   bool begin_last_deliveries(Consumers* consumers, bool awaits_reclaims, const Now& now,
                              const QueueEffects& effects) override;
   Instant deadline() const override { return due_.empty() ? blocked_until_ : due_.top().first; }
 
-  // The first message may have exceeded the delivery limit, or have been rejected.
+  // Whether the first ready message must be in memory, because it may be over the delivery limit or marked as rejected.
   bool needs_head() const override { return (delivery_limit_ >= 0 || keeps_dead_letters_) && next_counted(0) != 0; }
 
   std::optional<bool> visit_ready(Priority priority, Position after, ReadyVisitor& visitor) const override;
@@ -94,7 +97,7 @@ class Redeliveries final : public DeliveryRule {
   std::optional<Spent> take_spent();
 
   FifoMessages& messages_;
-  std::int64_t delivery_limit_ = -1;  // as in QueueSettings
+  std::int64_t delivery_limit_ = -1;  // how often a message may be requeued; negative: unlimited
   DelayedRetry retry_;
   // The messages held back for the tail (tail_) or for a retry delay (delayed_). All of them have a delivery count.
   // Both groups are empty if keeps_order_.
@@ -104,12 +107,13 @@ class Redeliveries final : public DeliveryRule {
   // may also contain entries for messages that an operator has removed.
   Ring<TailEntry> tail_order_;
   std::priority_queue<Due, std::vector<Due>, std::greater<>> due_;
-  Ring<UnackedMessage> added_;       // the messages from take_requeued(); empty after end_requeue()
-  Ring<QueuedMessage> spent_;        // over the delivery limit; empty after on_head_changed()
-  Instant blocked_until_ = kNever;   // the end of a retry delay for which a partition waits; kNever: there is none
-  bool has_tail_ = false;            // without a delay, a message that a client requeues goes to the tail
-  bool keeps_order_ = false;         // a partition: every message returns to the head
-  bool keeps_dead_letters_ = false;  // dead messages stay until a queue takes them (DeadLetterTarget::is_mandatory)
+  Ring<UnackedMessage> added_;      // the messages from take_requeued(); empty after end_requeue()
+  Ring<QueuedMessage> spent_;       // messages over the delivery limit; on_head_changed() discards them
+  Instant blocked_until_ = kNever;  // when the retry delay that blocks this partition ends; kNever if not blocked
+  bool has_tail_ = false;           // whether a requeued message without a retry delay goes to the tail
+  bool keeps_order_ = false;        // whether the queue is a partition, in which requeued messages return to the head
+  // Whether a dead message stays until a target queue accepts its dead letter (DeadLetterTarget::is_mandatory).
+  bool keeps_dead_letters_ = false;
 };
 
 }  // namespace warren::broker

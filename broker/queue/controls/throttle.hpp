@@ -16,8 +16,8 @@ namespace warren::broker {
 
 class Throttle final : public DeliveryRule {
  public:
-  // `follows_owner`: the former owner may just have used up its tokens, so the bucket starts empty. Otherwise the first
-  // message need not wait. Requires: `messages` outlives this.
+  // If `follows_owner`, the token bucket starts empty, because the queue's former owner may just have used up its
+  // tokens. Otherwise it starts with one token. Requires: `messages` outlives this.
   Throttle(const FifoMessages& messages, bool follows_owner, const Now& now)
       : messages_(messages), tokens_(follows_owner ? 0 : 1), filled_at_(now.instant_ms) {}
 
@@ -44,18 +44,18 @@ class Throttle final : public DeliveryRule {
  private:
   double capacity() const;
   bool has_token() const { return !is_paused_ && (!rate_ || tokens_ - taken_ >= 1); }
-  // Adds the tokens since the last call, and subtracts those that were taken.
+  // Refills the token bucket for the time since the last call, and subtracts the tokens that deliveries have taken.
   void fill(Instant now);
 
   const FifoMessages& messages_;
-  std::optional<double> rate_;  // tokens per second; none: only a pause limits deliveries
+  std::optional<double> rate_;  // tokens added per second; nullopt if the delivery rate is unlimited
   bool is_paused_ = false;
-  double tokens_;  // at filled_at_
-  // Tokens taken since the last fill(). Deliveries do not pass the time to this rule, so the fill() that ends their
-  // batch subtracts them.
+  double tokens_;  // the number of tokens in the bucket at time filled_at_
+  // The tokens that deliveries have taken since the last fill(). on_delivered() does not know the time, so fill()
+  // subtracts them at the end of the batch.
   double taken_ = 0;
   Instant filled_at_;
-  Instant next_token_at_ = kNever;  // kNever unless a consumer waits for a token
+  Instant next_token_at_ = kNever;  // when the next token is available; kNever unless a consumer waits for it
 };
 
 }  // namespace warren::broker

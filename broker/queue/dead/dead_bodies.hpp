@@ -1,4 +1,4 @@
-// Pages the dead messages of a queue out and in.
+// Pages a queue's dead messages (those waiting to be dead-lettered) out to the store and back in.
 #pragma once
 
 #include <cstddef>
@@ -15,8 +15,8 @@
 
 namespace warren::broker {
 
-// Holds the dead messages that are in memory, whatever their state. Any other one is in a chunk of its queue, or is
-// *gone*: lost to damage, purged, or left behind by a deleted queue.
+// Holds a queue's dead messages (those being dead-lettered) while they are in memory. A dead message that is not here
+// is either in a chunk, or *gone*: lost to corruption, purged, or left behind by a deleted queue.
 class DeadBodies {
  public:
   using ChunkStart = std::pair<Priority, Position>;
@@ -27,7 +27,7 @@ class DeadBodies {
   DeadBodies(const ChunkIndex& chunks, std::size_t levels) : chunks_(&chunks), levels_(levels) {}
 
   std::size_t count() const { return in_memory_.size(); }
-  std::size_t bytes() const { return bytes_; }  // the sum of the footprints
+  std::size_t bytes() const { return bytes_; }  // total memory footprint of the messages in memory
   // Returns the message, or null if it is not in memory.
   const QueuedMessage* find(Position position) const;
   std::optional<ChunkStart> find_chunk(Position position) const;
@@ -37,37 +37,39 @@ class DeadBodies {
     for (auto at = in_memory_.lower_bound(first); at != in_memory_.end() && at->first <= last; ++at)
       visit(at->second.queued);
   }
-  // Returns the first position of this priority in memory at first..last. A chunk of ready messages must end before it,
-  // because chunks must not overlap.
+  // Returns the lowest position in first..last of an in-memory dead message with this priority, if any. A new chunk of
+  // ready messages must end before that position, because chunks must not overlap.
   std::optional<Position> first_in_memory(Priority priority, Position first, Position last) const;
 
   void add(Priority priority, QueuedMessage queued);
-  // Drops the message from memory, if it is there. Returns its priority, or nullopt if it was gone.
+  // Drops the message from memory, if it is there. Returns its priority, or nullopt if it was neither in memory nor in
+  // a chunk.
   std::optional<Priority> erase(Position position);
   // Drops the message with the highest position from memory. Requires: count() != 0.
   void erase_newest();
-  // Forgets the chunks, so that the paged-out messages are gone.
+  // Drops the reference to the chunk index. The paged-out messages can then no longer be read.
   void detach();
 
   // ---- writing ----
 
   struct Surplus {
     std::size_t freed_bytes = 0;
-    std::optional<PositionRange> unwritten;  // the caller writes these positions to chunks
+    std::optional<PositionRange> unwritten;  // positions that the caller must write to chunks
   };
-  // Chooses about `bytes_max` of the newest messages, and drops those that are stored already. Keeps `kept_bytes` of
-  // messages from position `needed` on.
+  // Selects about `bytes_max` of the newest messages. Frees those that are already in stored chunks, and returns the
+  // range that still needs writing. The first `kept_bytes` of messages from position `needed` on stay in memory.
   Surplus page_out(std::size_t bytes_max, Position needed, std::size_t kept_bytes);
   void on_chunk_written(Priority priority, Position chunk);
 
   // ---- reading ----
 
-  // Requests the chunks for the first `count` messages of the list, up to about `bytes_ahead`, unless they are being
-  // read. `mean_body_bytes` is the actual or estimated mean body size in the list.
+  // Requests the chunks of the first `count` messages in `list`, up to about `bytes_ahead`, except chunks that are
+  // already being read. `mean_body_bytes` is the actual or estimated mean body size in the list.
   void request(const DeadList& list, std::size_t count, std::size_t mean_body_bytes, std::size_t bytes_ahead,
                QueueRef queue, std::vector<ChunkRequest>& loads);
-  // Takes the requested and the upcoming messages from a chunk. Returns the positions that the chunk lacks, because it
-  // is corrupt; the caller removes them from the chunk index. Requires: `messages` is sorted by position.
+  // Loads from a chunk the dead messages that were requested or will be needed soon. Returns the positions that are
+  // missing because the chunk is corrupt; the caller removes them from the chunk index. Requires: `messages` is sorted
+  // by position.
   std::vector<Position> on_chunk_loaded(Priority priority, Position chunk, const std::vector<StoredMessage>& messages);
 
  private:

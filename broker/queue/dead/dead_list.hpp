@@ -1,4 +1,4 @@
-// A list of dead messages without their bodies.
+// A list of the messages that wait to be dead-lettered, without their contents.
 #pragma once
 
 #include <cstddef>
@@ -14,11 +14,12 @@ namespace warren::broker {
 struct DeadMessage {
   Position position = 0;
   DeathReason reason = DeathReason::rejected;
-  bool is_repeated = false;  // a target may have received the dead letter before
-  bool is_shared = false;    // the dead letter was routed to more than one target
+  bool is_repeated = false;  // a target queue may have received the dead letter before
+  bool is_shared = false;    // the dead letter was routed to more than one target queue
 };
 
-// Stores consecutive positions as one run, so a backlog that expires or overflows needs almost no memory.
+// A list of dead messages that stores consecutive positions as one run, so a backlog that expires or overflows needs
+// almost no memory.
 class DeadList {
  public:
   struct Run {
@@ -32,10 +33,10 @@ class DeadList {
   bool empty() const { return size_ == 0; }
   std::size_t size() const { return size_; }
   const Ring<Run>& runs() const { return runs_; }
-  // An upper bound of the list's memory that does not depend on when the array last grew.
+  // An upper bound on the list's memory use, independent of the ring buffer's current capacity.
   std::size_t record_bytes() const { return 2 * runs_.size() * sizeof(Run); }
 
-  // front() and pop_front() require: not empty.
+  // front() returns the first message, and pop_front() also removes it. Both require !empty().
   DeadMessage front() const {
     const Run& run = runs_.front();
     return {run.first, run.reason, run.is_repeated, run.is_shared};

@@ -9,16 +9,16 @@
 
 namespace warren::broker {
 
-// Dead messages leave in the order in which they died. If a consumer rejected them out of order, consecutive ones are
-// in different chunks. Each read then also keeps the upcoming messages of its chunk, so that the chunk is not read once
-// for each of them.
+// Remembers which dead messages will be dead-lettered next. If a consumer rejected messages out of order, consecutive
+// dead messages lie in different chunks. Each chunk read then also keeps the upcoming messages in that chunk, so that
+// the chunk is not read again for each of them.
 class UpcomingDead {
  public:
   static bool is_scattered(const DeadList& list);
-  // Marks the next messages of a scattered list as upcoming, unless its first one already is. `message_bytes`: the mean
-  // memory size of a message. Requires: the list is not empty.
+  // Marks the next messages of `list` as upcoming if is_scattered(list), unless its first message is already marked.
+  // `message_bytes`: the mean memory size of a message. Requires: the list is not empty.
   void look_ahead(const DeadList& list, std::size_t message_bytes);
-  // Returns the upcoming positions at first..last, for a chunk that has been read.
+  // Called when a chunk that spans first..last has been read. Returns its positions that will be dead-lettered soon.
   std::vector<Position> on_chunk_read(Position first, Position last);
   // Forgets a position. Call it when the message is no longer dead.
   void erase(Position position);
@@ -32,7 +32,7 @@ class UpcomingDead {
   std::vector<Entry>::iterator lower_bound(Position position);
   Entry* find(Position position);
 
-  std::vector<Entry> entries_;  // by position
+  std::vector<Entry> entries_;  // the upcoming dead messages, sorted by position
   std::size_t erased_ = 0;
   std::size_t reads_owed_ = 0;  // chunk reads left before look_ahead() may replace the entries
 };

@@ -1,8 +1,8 @@
 // Reads and rewrites the headers of a message as it enters, waits in and leaves a delayed queue.
 //
-// A delayed queue can hold two kinds of messages. Routing adds only messages with a valid x-delay. All others are
-// retries, which releases up to 0.6 stored for target queues that did not accept a due message; so no client can forge
-// a retry.
+// A delayed queue can hold two kinds of messages. Routing adds only messages with a valid x-delay. Any other message is
+// a *retry*, which releases up to 0.6 stored when a target queue did not accept a due message. A client therefore
+// cannot forge a retry.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +17,7 @@
 
 namespace warren::broker {
 
-// Returns the milliseconds in x-delay. Zero: the message is routed at once. `properties` may be null.
+// Returns the x-delay header in milliseconds, or zero if the message must be routed at once. `properties` may be null.
 std::int64_t requested_delay_ms(const amqp::PropertiesView* properties);
 
 // How long a message stays in a delayed queue.
@@ -32,9 +32,10 @@ MessageRef with_blind_keys(const Message& message, std::span<const std::string> 
 
 // A message that leaves a delayed queue.
 struct DueMessage {
-  MessageRef message = {};             // as the target queues receive it, with x-delay negated
+  MessageRef message = {};             // the message as the target queues receive it, with x-delay negated
   std::vector<std::string> keys = {};  // the routing keys; never empty
-  std::vector<QueueId> only_to = {};   // the target queues of a retry; empty: the exchange routes the message
+  // The target queues that did not accept the message earlier. If empty, the exchange routes the message.
+  std::vector<QueueId> only_to = {};
 };
 DueMessage make_due(const Message& held);
 

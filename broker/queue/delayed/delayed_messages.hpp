@@ -38,22 +38,23 @@ class DelayedMessages final : public QueueMessages {
 
   // Adds a message and assigns its position. The caller writes the WAL and replication records.
   const QueuedMessage& add(MessageRef message, bool redelivered, Instant due);
-  // The time from which make_next_due() may be called. kNever: no message is waiting in memory, an earlier one must
-  // first be read from disk, or enough are due already.
+  // The earliest time at which make_next_due() may be called. Returns kNever if no message is waiting in memory, an
+  // earlier message must first be read from disk, or enough messages are due already.
   Instant next_due() const;
-  // Moves the next message to due(). The message counts as repeated if its position is below `own_from`, and it is due
-  // by `repeated_until`.
+  // Moves the next message to due(). Flags it as a possible duplicate if its position is below `own_from` and its due
+  // time is no later than `repeated_until`.
   void make_next_due(Position own_from, Instant repeated_until);
-  // Removes the finished due messages, and offers the new ones to the service. Requires: due() is not null.
+  // Removes the due messages that have been routed, and offers the newly due messages to the dead-letter service.
+  // Requires: due() is not null.
   void end_due_batch(bool in_wal, QueueEffects& effects);
   // Removes a message. Returns false if the queue does not contain it. `in_wal`: the WAL must record the removal.
   bool remove(Position position, bool in_wal);
   // Visits the messages at positions above `after`, including due ones. See Queue::visit_ready().
   bool visit_behind(Position after, ReadyVisitor& visitor) const;
-  // Moves all messages out.
+  // Moves all messages out of this object and returns them.
   QueueContents take_contents();
 
-  // When request_chunks() or overdue_ms() may have a new result without further input.
+  // The next time at which to call request_chunks() and overdue_ms(), whose results change as time passes.
   Instant next_check() const;
   void request_chunks(std::size_t bytes_ahead, std::vector<ChunkRequest>& loads);
   // Takes the messages read from a requested chunk. Returns the positions of messages that are missing from the chunk,
@@ -69,8 +70,8 @@ class DelayedMessages final : public QueueMessages {
   const SenderTable* senders() const override { return storage_->senders(); }
   Now stored_time(const Now& now) const override { return storage_->stored_time(now); }
   void record_clock(const Now& now, WalRecordWriter& wal) override { storage_->record_clock(ref_.id, now, wal); }
-  // The memory in use. Messages that were read because they are due soon count as unacked, so that a backlog does not
-  // push them out.
+  // Returns the memory in use. Messages that were paged in because they are due soon count as unacked, so that a
+  // backlog does not cause them to be paged out again.
   MemoryUse memory() const override {
     return {.ready_bytes = unstored_bytes_ + (due_ == nullptr ? 0 : due_->bodies().bytes()),
             .unacked_bytes = read_bytes_,
@@ -96,7 +97,7 @@ class DelayedMessages final : public QueueMessages {
   // Returns the message, or null if it is not in memory.
   const QueuedMessage* find(Position position) const;
   bool is_due(Position position) const;
-  // Requires: is_due(position).
+  // Clears the position's bit in due_bits_. Requires: is_due(position).
   void unmark_due(Position position);
   // Whether a message in or adjacent to first..last is due.
   bool may_have_due(Position first, Position last) const;
@@ -119,15 +120,15 @@ class DelayedMessages final : public QueueMessages {
   ByPosition unstored_;  // messages in no chunk, or in a chunk that is still being written
   ByPosition stored_;    // messages that are not due, and both in memory and in a stored chunk
   std::set<DueKey> waiting_;
-  std::unique_ptr<DeadMessages> due_;           // refers to storage_
-  std::map<Position, std::uint64_t> due_bits_;  // the positions in due_, as a bit mask for each multiple of 64
+  std::unique_ptr<DeadMessages> due_;           // the messages that are due, or null; points into storage_
+  std::map<Position, std::uint64_t> due_bits_;  // the positions in due_, as one bit mask per 64 positions
   std::set<DueKey> cold_;  // the chunks with paged-out messages, ordered by the earliest time at which one may be due
   std::map<Position, Instant> cold_dues_;      // the due times in cold_, indexed by chunk
-  std::map<Position, std::uint64_t> loading_;  // requested chunks with their body bytes
+  std::map<Position, std::uint64_t> loading_;  // the body bytes of each requested chunk, by its first position
   std::size_t unstored_bytes_ = 0;             // the memory size of the messages in unstored_
   std::size_t read_bytes_ = 0;                 // the memory size of the messages in stored_
-  // Memory pressure has evicted messages since the last chunk request, so reading more would only cause another
-  // eviction.
+  // Whether memory pressure has evicted messages since the last chunk request. If so, reading more would only cause
+  // another eviction.
   bool was_evicted_ = false;
 };
 

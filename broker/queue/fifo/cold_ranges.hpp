@@ -1,5 +1,5 @@
-// Turns messages into chunks and cold ranges when they are paged out, and chunks into cold ranges when a queue is
-// loaded.
+// Builds cold ranges (ranges of paged-out ready messages): from messages when they are paged out to chunks, and from
+// stored chunks when a queue is loaded.
 #pragma once
 
 #include <cstddef>
@@ -19,9 +19,9 @@ class ChunkWriter {
   ChunkWriter(QueueId queue, ChunkIndex& chunks, std::vector<ChunkWrite>& writes)
       : queue_(queue), chunks_(chunks), writes_(writes) {}
 
-  // Pages out a batch of ready messages, and returns the cold ranges that replace them in the queue. A range keeps its
-  // messages in memory until the store has written its chunk. No new chunk spans a message of `dead`, which is null if
-  // the queue has no dead messages. Requires: ascending positions.
+  // Pages out a batch of ready messages, and returns the ColdRange entries that replace them in the queue. A range
+  // keeps its messages in memory until the store has written its chunk. No new chunk spans a message of `dead`, which
+  // is null if the queue has no dead messages. Requires: ascending positions.
   std::vector<ColdRange> page_out(Priority priority, std::vector<QueuedMessage> batch, const DeadMessages* dead,
                                   const Now& now);
   // Writes messages, grouped by priority, to new chunks until about bytes_max are written. Returns false if unwritten

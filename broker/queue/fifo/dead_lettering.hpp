@@ -1,12 +1,12 @@
-// Decides what a FIFO queue does with a message that dies.
+// Decides whether a FIFO queue drops or dead-letters a message that is rejected, expires or exceeds a limit.
 #pragma once
 
 #include "broker/queue/fifo/fifo_messages.hpp"
 
 namespace warren::broker {
 
-// Drops or dead-letters the messages that die. The functions take the queue's messages as a parameter, because storing
-// a reference would make every queue larger.
+// Drops or dead-letters the messages that a queue discards. The functions take the queue's messages as a parameter,
+// because storing a reference would make every queue larger.
 class DeadLettering {
  public:
   explicit DeadLettering(const QueueSettings& settings)
@@ -18,10 +18,10 @@ class DeadLettering {
   // Whether a message whose dead letter reaches no queue is kept and retried (see DeadLetterTarget).
   bool is_mandatory() const { return is_mandatory_; }
 
-  // Adds a message to the dead ones, or drops it if there is no dead-letter exchange. Requires: the message is in
+  // Queues a message for dead-lettering, or drops it if there is no dead-letter exchange. Requires: the message is in
   // memory, and no longer ready or unacked.
   void discard(FifoMessages& messages, QueuedMessage queued, DeathReason reason, QueueEffects& effects) const;
-  // Like discard(), for a rejected message that is paged out.
+  // Dead-letters or drops a rejected message that is paged out.
   void reject_paged(FifoMessages& messages, const UnackedMessage& rejected, QueueEffects& effects) const;
   // Whether dead or possibly expired messages are still waiting to be dead-lettered. The queue must postpone
   // auto-delete and expiry meanwhile, or these messages would be lost.

@@ -14,7 +14,8 @@
 
 namespace warren::broker {
 
-// The owner's deduplication rules. The keys themselves are part of the queue's contents, which outlive this object.
+// Decides on a queue's owner which publishes are duplicates. The deduplication keys themselves belong to the queue's
+// contents, which outlive this object.
 class Deduplicator {
  public:
   explicit Deduplicator(const DeduplicationSettings& settings) { apply_settings(settings, 0); }
@@ -28,8 +29,9 @@ class Deduplicator {
     // The key to remember if the queue accepts the message. Its position is not set yet.
     std::optional<DeduplicationKey> key = {};
   };
-  // Classifies a publish, and counts it if it is a duplicate. `keys`: null if the queue has never had a key.
-  // `awaits_claims`: see DeliveryRule::awaits_reclaims().
+  // Checks whether a publish is a duplicate, and counts it if so. `keys`: the queue's deduplication keys, or null if it
+  // has never had any. `awaits_claims`: channels may still reclaim unacked messages after a failover
+  // (DeliveryRule::awaits_reclaims()).
   Verdict check(const Enqueue& publish, KeyTable* keys, const UnackedMessages& unacked, Instant now,
                 bool awaits_claims = false);
   // Whether doubt_acks() has yet to be called with the last position that a former owner or process has delivered.
@@ -37,7 +39,7 @@ class Deduplicator {
   // Records that clients may have acknowledged the messages up to this position, although the queue has not received
   // the acks.
   void doubt_acks(Position last) { doubtful_through_ = std::max(doubtful_through_.value_or(0), last); }
-  // Expires the keys that are outside the window, or that belong to another mode or source.
+  // Expires the keys that are outside the deduplication window, or that predate a change of the mode or the key header.
   void trim(KeyTable& keys, const Now& now) const;
   // When trim() should be called again, or kNever.
   Instant deadline(const KeyTable& keys) const;
@@ -46,19 +48,19 @@ class Deduplicator {
   std::uint64_t duplicates() const { return duplicates_; }
 
  private:
-  // Returns none if the message has no key, or an empty one.
+  // Returns the digest of the message's deduplication key, or nullopt if the key is missing or empty.
   std::optional<KeyDigest> digest_of(const Message& message) const;
-  // Whether the publish may be a successor, and not a duplicate, of the message with this key, which is gone or about
-  // to go.
+  // Whether the message with the key `original` may have expired or been acked, or is about to be acked. A publish with
+  // the same key may then be a new message rather than a duplicate.
   bool may_succeed(const DeduplicationKey& original, const Enqueue& publish, const UnackedMessages& unacked,
                    Instant now) const;
-  // Keys that were accepted at this time or earlier are outside the window.
+  // Returns the start of the deduplication window. Keys accepted at this time or earlier are outside it.
   Instant window_start(Instant now) const;
 
   DeduplicationSettings settings_;
-  // Hashed before each key, so that keys from another queue, mode or source never match.
+  // Bytes that are hashed before each key, so that keys from another queue, mode or header never match.
   std::string prefix_;
-  Position outdated_end_ = 0;  // keys at lower positions precede the last change of the prefix
+  Position outdated_end_ = 0;  // keys below this position were hashed with an earlier prefix_
   std::optional<Position> doubtful_through_;
   std::uint64_t duplicates_ = 0;
 };

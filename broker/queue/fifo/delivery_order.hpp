@@ -38,9 +38,10 @@ class DeliveryOrder {
     return (*last_by_priority_)[priority - 1];
   }
 
-  // Upper bounds of the positions that clients may have received.
-  Position last_ = 0;  // for priority 0, the only one in a queue without priorities
-  std::unique_ptr<std::vector<Position>> last_by_priority_;  // for priorities from 1 on; null without priorities
+  // The highest position that a client may have received in priority 0, the only priority of most queues.
+  Position last_ = 0;
+  // The highest position that a client may have received in each priority from 1 on. Null without priorities.
+  std::unique_ptr<std::vector<Position>> last_by_priority_;
 };
 
 }  // namespace warren::broker

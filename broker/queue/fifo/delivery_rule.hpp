@@ -35,7 +35,7 @@ class DeliveryRule {
  public:
   virtual ~DeliveryRule() = default;
 
-  // Called after the construction, and whenever the queue's settings change. Returns whether messages that were held
+  // Applies the queue's settings, after construction and whenever they change. Returns whether messages that were held
   // back may be ready now.
   virtual bool apply_settings(const QueueSettings& settings, const Now& now) = 0;
   // Releases all messages that this rule holds back. Called before a purge, and before the rule is removed.
@@ -55,12 +55,12 @@ class DeliveryRule {
 
   // ---- receivers ----
 
-  // Whether the rule, and not the order of subscription, decides which single consumer is active.
+  // Whether this rule, rather than the subscription order, chooses the single active consumer.
   virtual bool chooses_active_consumer() const { return false; }
   // Called after a consumer was added. `awaits_reclaims`: whether awaits_reclaims() is true for any rule of the queue.
   virtual void on_consumer_added(const Consume&, Consumers&, bool /*awaits_reclaims*/, const Now&, QueueEffects&) {}
   // Whether, after a failover, channels may still reclaim the unacked messages that the former owner delivered to them.
-  // Until that ends, the queue does not know which messages are ready, so a basic.get waits.
+  // While they may, the queue does not know which messages are ready, so a basic.get waits.
   virtual bool awaits_reclaims() const { return false; }
   // Whether deliveries to consumers must pause until the end of this batch of commands, when the queue asks again.
   virtual bool pauses_deliveries(Consumers*) { return false; }
@@ -83,19 +83,19 @@ class DeliveryRule {
   virtual void on_head_changed(const DeadLettering&, QueueEffects&) {}
   // Called when a message is delivered to this channel. The consumer handle is empty for basic.get.
   virtual void on_delivered(const ConsumerChannel&, ConsumerHandle) {}
-  // The value of the header x-delivery-count for a redelivered message; zero: no header.
+  // Returns the x-delivery-count header for a redelivered message, or zero to omit the header.
   virtual std::uint32_t delivery_count(const QueuedMessage&) const { return 0; }
 
   // ---- messages that come back ----
 
-  // Called when a client requeues a message, or its channel ends through no decision of the broker. Returns true if the
-  // rule has taken (moved from) the message, and will place it in end_requeue(). The rule must not access the queue's
-  // unacked messages during this call.
+  // Called when a client requeues a message, or its channel closes for a reason that the broker did not cause. Returns
+  // true if the rule has taken (moved from) the message, and will place it in end_requeue(). The rule must not access
+  // the queue's unacked messages during this call.
   virtual bool take_requeued(UnackedMessage&) { return false; }
-  // Called after the last message that one nack, or the loss of one node, has requeued. `may_be_in_use`: only the link
-  // to the consumer's node has failed, so the consumer may still be processing the messages.
+  // Called after all messages of one nack, or of one lost node, have been requeued. `may_be_in_use`: only the link to
+  // the consumer's node has failed, so the consumer may still be processing the messages.
   virtual void end_requeue(RequeueCause, bool /*may_be_in_use*/, const Now&) {}
-  // Called when a delivery returns that has never reached its client.
+  // Called when a delivery that never reached its client is returned to the queue.
   virtual void on_undelivered() {}
   // Called when a client rejects the message at this position without requeuing it.
   virtual void on_rejected(Position) {}

@@ -34,7 +34,7 @@ class FifoMessages final : public QueueMessages {
   const UnackedMessages& unacked() const { return unacked_; }
   // The dead messages, or null if there are none.
   DeadMessages* dead() const { return dead_.get(); }
-  // Whether the queue should avoid making more dead messages; see DeadMessages::Status.
+  // Whether the dead messages exceed their memory limit, so that the queue should avoid dead-lettering more.
   bool has_too_many_dead() const { return dead_ != nullptr && dead_->status.is_full; }
   Priority priority_of(const QueuedMessage& queued) const { return ready_.priority_of(*queued.message); }
   Priority priority_of(const UnackedMessage& one) const {
@@ -70,12 +70,12 @@ class FifoMessages final : public QueueMessages {
   void record_consumer_nodes(const std::vector<NodeId>& nodes) {
     if (storage_ != nullptr) storage_->set_consumer_nodes(nodes);
   }
-  // Whether this message or a later one of its priority was recorded as delivered. For rules that count deliveries.
+  // Whether this message or a later message of its priority was recorded as delivered.
   bool was_delivered(Priority priority, Position position) const {
     return storage_ != nullptr && storage_->was_delivered(priority, position);
   }
   Position last_delivered() const;
-  // Sets and records a delivery count. `message`: null if it is paged out or unknown.
+  // Sets and records the delivery count of the message at `position`. `message` is null if it is paged out or unknown.
   void record_count(Position position, std::uint32_t count, const Message* message) {
     storage().on_counted({position, position, count}, message == nullptr ? durable_ : needs_wal(*message));
   }
@@ -111,10 +111,11 @@ class FifoMessages final : public QueueMessages {
 
   // ---- messages on their way to the dead-letter exchange ----
 
-  // Keeps a dead message until the dead-letter service has finished it. `queued.message` is null if it is paged out.
-  // Requires: it was already taken out of ready() or unacked().
+  // Keeps a message until the dead-letter service has finished dead-lettering it. `queued.message` is null if it is
+  // paged out. Requires: the message was already taken out of ready() or unacked().
   void add_dead(Priority priority, QueuedMessage queued, std::size_t body_bytes, DeathReason reason);
-  // Removes the finished dead messages, and offers the new ones to the service. Requires: dead() is not null.
+  // Removes the messages whose dead-lettering has finished, and offers the newly dead messages to the dead-letter
+  // service. Requires: dead() is not null.
   void end_dead_batch(QueueEffects& effects);
   std::unique_ptr<DeadMessages> take_dead() { return std::move(dead_); }
   std::size_t dead_count() const { return dead_ == nullptr ? 0 : dead_->size(); }
@@ -123,11 +124,12 @@ class FifoMessages final : public QueueMessages {
 
   // Starts or stops writing records for mirrors.
   void set_mirrored(bool on);
-  // Moves all messages out.
+  // Moves all messages out of this object and returns them.
   QueueContents take_contents();
   // Sets whether the queue has consumers. If it does, paging leaves the next messages to deliver in memory.
   void set_consumed(bool consumed) { consumed_ = consumed; }
-  // Which ready messages the queue needs in memory now to make progress. Their priorities are not evicted.
+  // Which ready messages the queue needs in memory now to make progress. The priorities that contain them are not
+  // evicted.
   enum class Demand : std::uint8_t { none, next_message, all_levels };
   void set_demand(Demand demand) { demand_ = demand; }
   // Allows evicted priorities to load their first message again, for example because the settings changed.
@@ -135,7 +137,7 @@ class FifoMessages final : public QueueMessages {
   struct ReadAhead {
     std::size_t bytes = 0;
     bool wanted = false;    // a client waits for messages
-    bool limited = false;   // the queue has limits, which may need any message
+    bool limited = false;   // the queue's limits may need the first message of any priority
     bool for_dead = false;  // also read messages that would only be dropped or dead-lettered
   };
   // Appends read requests for the chunks that the queue needs soon. Returns whether any were skipped because
@@ -157,8 +159,8 @@ class FifoMessages final : public QueueMessages {
   }
   const SenderTable* senders() const override { return storage_ == nullptr ? nullptr : storage_->senders(); }
   KeyTable* keys() const override { return storage_ == nullptr ? nullptr : storage_->keys(); }
-  // The memory in use. Requeued and dead messages count as ready. The dead ones of a queue that may end soon count as
-  // unacked, which are paged out later.
+  // Returns the memory in use. Requeued and dead messages count as ready. If the queue may be deleted soon, its dead
+  // messages count as unacked instead, so that they are paged out later.
   MemoryUse memory() const override;
   std::size_t page_out(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                        std::vector<ChunkWrite>& writes) override;
@@ -182,9 +184,10 @@ class FifoMessages final : public QueueMessages {
   template <class Function>
   void for_each_unacked(Function&& visit, Position first = 0, Position last = ~Position{0}) const;
   void record_ready_removed(Priority priority);
-  // Adds an arrival mark, which records that the messages from the next position on arrived in the current second.
+  // Records in arrivals_ that the messages from the next position on arrived in the current second.
   void mark_arrival(const Now& now);
-  // Drops the obsolete arrival marks of an empty queue, or adds a first mark if the ready messages have none.
+  // Drops the obsolete arrival times of an empty queue, or records a first arrival time if the ready messages have
+  // none.
   void fit_arrivals(const Now& now, QueueEffects& effects);
 
   // ---- ready messages (ready_paging.cpp) ----
@@ -205,26 +208,27 @@ class FifoMessages final : public QueueMessages {
                                 std::vector<ChunkWrite>& writes);
   std::size_t page_out_range(Position first, Position last, std::size_t chunk_bytes, const Now& now,
                              std::vector<ChunkWrite>& writes);
-  // Drops the unacked and requeued messages at first..last from memory if may_leave(priority, const QueuedMessage&)
-  // returns that a stored chunk contains them. Returns the bytes freed.
+  // Drops from memory each unacked or requeued message at first..last for which may_leave(priority, const
+  // QueuedMessage&) is true, meaning that a stored chunk contains it. Returns the bytes freed.
   template <class MayLeave>
   std::size_t drop_from_memory(Position first, Position last, MayLeave&& may_leave);
   void drop_stored(Priority priority, Position chunk);
-  // Returns the bytes that are freed now or when the writes are done. The first `kept_bytes` of waiting messages stay.
+  // Pages out about `bytes_max` of dead messages, but keeps the first `kept_bytes` of the waiting ones in memory.
+  // Returns the bytes that are freed now or when the writes are done.
   std::size_t page_out_dead(std::size_t bytes_max, std::size_t kept_bytes, std::size_t chunk_bytes, const Now& now,
                             std::vector<ChunkWrite>& writes);
 
   Position next_position_;
   ReadyMessages ready_;
   UnackedMessages unacked_;
-  ArrivalTimes arrivals_;                  // covers the unacked messages too, because they may be requeued
-  std::unique_ptr<QueueStorage> storage_;  // null: nothing was ever stored
-  std::unique_ptr<DeadMessages> dead_;     // null: there are none; refers to storage_
-  // One past the last message that was recovered, or that arrived flagged as redelivered.
+  ArrivalTimes arrivals_;  // arrival times of the ready messages, and of the unacked ones, which may be requeued
+  std::unique_ptr<QueueStorage> storage_;  // the chunks and pending records; null if nothing was ever stored
+  std::unique_ptr<DeadMessages> dead_;     // the messages being dead-lettered, or null; points into storage_
+  // The position after the last message that was recovered, or that arrived flagged as redelivered.
   Position repeated_end_ = 1;
   std::uint64_t memory_bytes_ = 0;  // footprints of the messages in memory, except for dead ones
   bool durable_;
-  bool mirrored_ = false;  // writes records for mirrors
+  bool mirrored_ = false;  // whether the queue writes records for mirrors
   bool consumed_ = false;
   Demand demand_ = Demand::none;
 };

@@ -75,8 +75,8 @@ class FifoQueue final : public Queue {
     // Messages have been requeued, and more may follow in this batch. If a client nacks 3 and then 2, delivering 3 at
     // once would put it before 2.
     requeue_in_batch,
-    no_majority,  // see Majority::lost
-    rule,         // see DeliveryRule::pauses_deliveries()
+    no_majority,  // a majority of the queue's members is unavailable (Majority::lost)
+    rule,         // a delivery rule has paused deliveries (DeliveryRule::pauses_deliveries())
   };
 
   // ---- commands (fifo_commands.cpp) ----
@@ -111,10 +111,10 @@ class FifoQueue final : public Queue {
   // ---- deduplication ----
 
   void update_deduplicator(const QueueSettings& settings);
-  // Confirms the publish if it is a duplicate. Requires: the queue deduplicates.
+  // Checks whether the publish is a duplicate, and confirms it if so. Requires: deduplication is enabled.
   Deduplicator::Verdict deduplicate(const Enqueue& enqueue, const Now& now, QueueEffects& effects);
   void add_key(DeduplicationKey key, const QueuedMessage& queued, const Now& now, QueueEffects& effects);
-  // Removes the keys that the current settings do not need. Requires: the queue has a key table.
+  // Removes the deduplication keys that the current settings do not need. Requires: the queue has a key table.
   void trim_keys(const Now& now, const QueueEffects& effects);
 
   // ---- deliveries ----
@@ -138,9 +138,9 @@ class FifoQueue final : public Queue {
   // Offers a requeued message to the delivery rules. If no rule takes it, makes it ready again at its original
   // position.
   void requeue(UnackedMessage&& delivery, QueueEffects& effects);
-  // Counts that a client has requeued a redelivered message, and remembers the message for doctor.
+  // Counts that a client has requeued a redelivered message, and remembers its id for the `doctor` command.
   void note_repeated_requeue(const QueuedMessage& queued, QueueEffects& effects);
-  // Called after the last message that one nack, or the loss of one node, has requeued.
+  // Called after all messages of one nack, or of one lost node, have been requeued.
   void end_requeue(RequeueCause cause, bool may_be_in_use, const Now& now, QueueEffects& effects);
   void finish_delivery(UnackedMessage&& delivery, AckOutcome outcome, QueueEffects& effects);
   void finish_paged_delivery(UnackedMessage&& delivery, AckOutcome outcome, QueueEffects& effects);
@@ -149,11 +149,11 @@ class FifoQueue final : public Queue {
 
   // Whether the queue exceeds a length limit and must drop its head message. Requires: the queue has limits.
   bool is_over_limit() const;
-  // Which ready messages clients, limits or rules are waiting for at the end of a batch. These must not be evicted.
+  // Returns which ready messages must not be evicted after this batch, because a client, limit or rule needs them.
   FifoMessages::Demand demand() const;
   void enforce_length_limit(QueueEffects& effects);
   void discard_expired(Instant now, QueueEffects& effects);
-  // Like discard_expired(), but stops while the queue has too many dead messages (DeadMessages::Status).
+  // Discards expired messages, but stops while too many messages await dead-lettering (DeadMessages::Status).
   void discard_expired_if_room(Instant now, QueueEffects& effects);
   void discard(QueuedMessage queued, DeathReason reason, QueueEffects& effects) {
     dead_lettering_.discard(messages_, std::move(queued), reason, effects);
@@ -161,7 +161,7 @@ class FifoQueue final : public Queue {
 
   // ---- auto-delete and x-expires ----
 
-  // Restarts the time after which an unused queue expires.
+  // Records that the queue was used, which restarts its x-expires timer.
   void touch(Instant now) {
     if (limits_ != nullptr) limits_->touch(now);
   }
@@ -171,7 +171,8 @@ class FifoQueue final : public Queue {
   // The time at which the unused queue must request its own deletion (auto-delete or x-expires), or kNever. This
   // function and end_use_batch() require that use_ is not null.
   Instant deletion_due() const;
-  // Whether the queue must stay for now, even if it is unused.
+  // Whether the deletion of the unused queue must be postponed, because of pending dead letters or
+  // QueueEffects::is_kept_until.
   bool must_be_kept(const Now& now, const QueueEffects& effects) const;
   void end_use_batch(const Now& now, QueueEffects& effects);
 
@@ -190,7 +191,8 @@ class FifoQueue final : public Queue {
   bool every_rule(Question question, Arguments&&... arguments) const {
     return std::ranges::all_of(rules(), [&](DeliveryRule* rule) { return (rule->*question)(arguments...); });
   }
-  // Adds and removes delivery rules to match the settings. See DeliveryRules::apply_settings() for `follows_owner`.
+  // Adds and removes delivery rules to match the settings. `follows_owner`: this object is taking over from another
+  // owner or an earlier process.
   void update_rules(const QueueSettings& settings, bool follows_owner, const Now& now);
   // Runs the rules' deferred commands and end-of-batch preparations. Returns whether the queue must try to deliver.
   bool begin_last_deliveries(const Now& now, QueueEffects& effects);
@@ -207,20 +209,23 @@ class FifoQueue final : public Queue {
   }
   std::size_t consumers() const { return consumers_ == nullptr ? 0 : consumers_->size(); }
 
-  [[no_unique_address]] FifoMessages messages_;  // the next four one-byte fields fit into its padding
+  [[no_unique_address]] FifoMessages messages_;  // the queue's messages; the next four fields fit into its padding
   bool auto_delete_;
   bool single_active_;
   DeadLettering dead_lettering_;
   Blocker blocked_by_ = Blocker::none;
-  std::unique_ptr<Consumers> consumers_;  // null before the first consumer
+  std::unique_ptr<Consumers> consumers_;  // the queue's consumers; null until the first one subscribes
   DeliveryOrder delivery_order_;
   BatchConfirms confirms_;
-  std::vector<Get> pending_gets_;                     // waiting basic.get requests, oldest first; see must_get_wait()
-  std::unique_ptr<QueueLimits> limits_;               // null: no limits
-  std::unique_ptr<DeliveryRules> rules_;              // null: no rules
-  std::unique_ptr<QueueUse> use_;                     // null only without auto-delete, an expiry and awaited consumers
-  std::unique_ptr<Deduplicator> deduplicator_;        // null: every publish is enqueued
-  std::unique_ptr<std::string> repeated_message_id_;  // see QueueDescription; null: no message was requeued twice
+  std::vector<Get> pending_gets_;         // waiting basic.get requests, oldest first; see must_get_wait()
+  std::unique_ptr<QueueLimits> limits_;   // the TTL, length limits and expiry; null if none is set
+  std::unique_ptr<DeliveryRules> rules_;  // the delivery rules; null if the queue needs none
+  // Tracks whether the queue is in use. Null only if the queue has no auto-delete, no x-expires and no awaited
+  // consumers.
+  std::unique_ptr<QueueUse> use_;
+  std::unique_ptr<Deduplicator> deduplicator_;  // detects duplicate publishes; null if deduplication is off
+  // The id of the latest message that was requeued at least twice (see QueueDescription), or null if there is none.
+  std::unique_ptr<std::string> repeated_message_id_;
   std::uint32_t first_handle_serial_;
 };
 

@@ -22,7 +22,7 @@ namespace warren::broker {
 enum class HoldReason : std::uint8_t {
   behind_tail,  // requeued by a client; waits behind the messages that were ready at that time
   retry_delay,  // requeued by a client; waits until its retry delay has passed
-  unclaimed,    // delivered by a former owner; the channel that received it may still reclaim it
+  unclaimed,    // delivered by a former owner; the channel that received the message may still reclaim it
   hand_over,    // another partition still contains older messages with the same key
 };
 
@@ -99,7 +99,7 @@ class HeldBack {
  private:
   static constexpr std::size_t kReasons = 4;
 
-  std::array<HeldGroup, kReasons> groups_;  // by HoldReason
+  std::array<HeldGroup, kReasons> groups_;  // the held-back messages, indexed by HoldReason
 };
 
 }  // namespace warren::broker

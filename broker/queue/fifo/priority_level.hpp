@@ -39,7 +39,7 @@ struct ColdRange {
 
 // A view of the chunk index that is restricted to one priority.
 struct PriorityChunks {
-  const ChunkIndex* index = nullptr;  // null: no message is paged out
+  const ChunkIndex* index = nullptr;  // the queue's chunk index; null if no message is paged out
   Priority priority = 0;
 
   // Returns the first position of the chunk that contains the message, or 0 if no chunk does.
@@ -89,7 +89,7 @@ class PriorityLevel {
 
   struct TakenMessages {
     std::vector<QueuedMessage> messages;  // sorted by position; paged-out messages have no content
-    std::uint64_t body_bytes = 0;         // total body size as this level counted it, which may be an estimate
+    std::uint64_t body_bytes = 0;  // total body size that this priority counted for the messages; may be an estimate
   };
   // Removes and returns the messages listed in `removals` that are in this level. Requires: `removals` is sorted by
   // position, and the caller removes the returned messages from their chunks.
@@ -97,18 +97,16 @@ class PriorityLevel {
 
   // ---- paging ----
 
-  // Takes about bytes_max of consecutive messages to page out, choosing ones that will be delivered late: from the
-  // tail, or from the end of the front while the tail is small. Leaves at least one message and `front_bytes` of memory
-  // at the front. The result is empty if nothing can be taken. Requires: the caller calls insert_cold() immediately
-  // afterwards.
+  // Takes about `bytes_max` of consecutive messages to page out, choosing messages that will be delivered late: from
+  // tail_, or from the end of front_ while tail_ is small. Leaves at least one message and `front_bytes` of memory in
+  // front_. The result is empty if nothing can be taken. Requires: insert_cold() is called immediately afterwards.
   std::vector<QueuedMessage> take_coldest(std::size_t bytes_max, std::size_t front_bytes);
   // Reinserts the messages from take_coldest() or begin_eviction() as cold ranges, in their original order. Messages
   // that a range still holds count as being in memory.
   void insert_cold(std::vector<ColdRange> runs);
-  // Appends cold ranges that were found during recovery, and adds their messages to size().
+  // Appends ranges of paged-out messages that were found during recovery, and adds their messages to size().
   void restore_cold(std::vector<ColdRange> runs);
-  // Called when the store has written a chunk. Frees the messages that the chunk's cold ranges kept in memory until
-  // then.
+  // Called when the store has written a chunk. Frees the chunk's messages, which had stayed in memory until then.
   void on_chunk_written(Position chunk);
   // Requests the next paged-out messages from the store: first `returned_bytes` of requeued messages, then `bytes` of
   // cold ranges. Calls load(chunk), usually once per chunk. chunk_of(position) returns the chunk of a requeued message.
@@ -123,7 +121,7 @@ class PriorityLevel {
   // expected messages that the chunk did not contain, which are lost.
   MissingMessages on_chunk_loaded(Position chunk, Position chunk_last, std::vector<QueuedMessage> messages);
   const Ring<ColdRange>& cold() const { return cold_; }
-  // The requeued messages; null: none.
+  // The requeued messages, or null if there are none.
   RequeuedMessages* requeued() const { return requeued_.get(); }
   // Whether any message may have to be read from the store before it can be delivered.
   bool has_cold() const { return !cold_.empty() || (requeued_ != nullptr && requeued_->has_paged()); }
@@ -140,8 +138,8 @@ class PriorityLevel {
   // dropped even those from memory, and is not loaded until its next message is needed, expires or changes.
 
   bool is_evicted() const { return is_evicted_; }
-  // Marks the level as evicted, and takes the messages at its front. Requires: available() or is_evicted(), and the
-  // caller immediately calls insert_cold() with ranges that are paged out.
+  // Marks this priority as evicted, and takes out its first messages so that they can be paged out. Requires:
+  // available() or is_evicted(), and the caller immediately calls insert_cold() with ranges that are paged out.
   std::vector<QueuedMessage> begin_eviction();
   void end_eviction() { is_evicted_ = false; }
 
@@ -162,9 +160,9 @@ class PriorityLevel {
   // Restores the content of paged-out requeued messages from a loaded chunk, and adds missing ones to `lost`.
   void on_requeued_loaded(Position chunk, Position chunk_last, std::vector<QueuedMessage>& messages,
                           MissingMessages& lost);
-  // Refills an empty front with the next messages if they are in memory.
+  // If front_ is empty, refills it with the next messages, provided that they are in memory.
   void advance();
-  // The index of the first cold range that may belong to the chunk.
+  // Returns the index of the first range in cold_ that may belong to the chunk.
   std::size_t first_range_of(Position chunk) const;
   // Whether another cold range of the same chunk as cold_[run] is being loaded, so that the chunk is already requested.
   bool is_chunk_loading(std::size_t run) const;
@@ -172,14 +170,14 @@ class PriorityLevel {
   Ring<QueuedMessage> front_;
   Ring<ColdRange> cold_;
   Ring<QueuedMessage> tail_;
-  std::unique_ptr<RequeuedMessages> requeued_;  // null if there are no requeued messages
+  std::unique_ptr<RequeuedMessages> requeued_;  // the requeued messages, or null if there are none
   std::size_t size_ = 0;
-  MessageTotals in_memory_;  // excludes requeued messages
+  MessageTotals in_memory_;  // totals of the messages in memory, excluding requeued messages
   std::size_t front_bytes_ = 0;
   std::size_t tail_bytes_ = 0;
   Instant evicted_deadline_ = kNever;  // deadline of the next message; valid while is_evicted_
-  bool is_evicted_ = false;            // an evicted level is never empty
-  bool took_from_front_ = false;       // whether take_coldest() took from the front
+  bool is_evicted_ = false;            // whether even the first messages are paged out; never true while empty()
+  bool took_from_front_ = false;       // whether the last take_coldest() took its messages from front_
 };
 
 template <class ChunkOf, class Load>

@@ -30,7 +30,7 @@ class QueueLimits {
     std::uint64_t body_bytes = 0;
   };
 
-  // Returns null if the settings have no limits, as in most queues.
+  // Creates a queue's limits from its settings. Returns null if the settings contain no limits, as for most queues.
   static std::unique_ptr<QueueLimits> make(const QueueSettings& settings, Instant now);
 
   // Carries state over from the previous limits when the settings change: the time of the queue's last use, and whether
@@ -59,8 +59,9 @@ class QueueLimits {
   bool has_room(const Message& message, Length length) const {
     return !is_exceeded(length.count + 1, length.body_bytes + message.body_bytes());
   }
-  // Must be called for every publish. Returns false only for a message migrated from another broker: if it does not
-  // fit, or if it would be queued behind a newer message, which drop-head would then drop first.
+  // Returns whether the queue may accept a publish, and must be called for every publish. Only a message migrated from
+  // another broker is refused: if it does not fit, or if it would be queued behind a newer message, which drop-head
+  // would then drop first.
   bool admit(const Message& message, bool is_migrated, std::size_t count, std::uint64_t body_bytes) {
     rejected_bytes_ = 0;
     has_newer_messages_ = !is_migrated || (has_newer_messages_ && count != 0);
@@ -79,7 +80,7 @@ class QueueLimits {
   bool drops_head() const { return overflow_ == Overflow::drop_head; }
   bool dead_letters_rejected() const { return overflow_ == Overflow::reject_publish_dlx; }
 
-  // Restarts the time until the queue expires.
+  // Records that the queue was used, which restarts its x-expires timer.
   void touch(Instant now) { last_used_ = now; }
   // Returns when the queue expires if it stays unused.
   Instant expiry() const { return expires_ms_ == kUnlimited ? kNever : last_used_ + expires_ms_; }

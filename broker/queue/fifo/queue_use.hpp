@@ -19,10 +19,10 @@ namespace warren::broker {
 
 class QueueUse {
  public:
-  // Counts a new consumer on `node`. The queue stops waiting for that node, which resubscribes all its consumers
-  // together.
+  // Counts a new consumer on `node`. The queue stops waiting for that node's consumers to return, because a node
+  // resubscribes all of them together.
   void add_consumer(NodeId node);
-  // Subtracts `count` consumers of `node`. Requires: the node has at least that many.
+  // Subtracts `count` from the number of consumers on `node`. Requires: the node has at least that many consumers.
   void remove_consumers(NodeId node, std::size_t count);
   // Keeps the queue in use while waiting for `node` to resubscribe consumers that its clients may still have.
   void await(NodeId node, Instant now);
@@ -52,14 +52,14 @@ class QueueUse {
   void on_wait_ended() {
     if (is_put_off_) not_before_ = 0;
   }
-  // Called when a client redeclares the queue. If its auto-delete was only postponed or refused, or if it only awaits
-  // consumers that may be gone, the declaration might otherwise have created a new queue. So the queue now stays until
-  // it has had a consumer again.
+  // Called when a client redeclares the queue. If the queue's auto-delete is pending, or the queue only awaits
+  // consumers that may be gone, the client might as well have created a new queue. So the queue then stays until it has
+  // had a consumer again.
   void on_declared();
 
  private:
   struct Presence {
-    std::size_t consumers = 0;  // zero: the queue waits for the node to resubscribe its consumers
+    std::size_t consumers = 0;  // the node's consumer count; zero while the queue waits for it to resubscribe
     Instant check_at = kNever;  // time of the next reachability check; kNever if the node has consumers
     bool was_away = false;      // the node was unreachable at the last check, or its link has broken since
   };
@@ -68,13 +68,13 @@ class QueueUse {
     not_before_ = now + timeouts::kAwaitConsumers_ms;
     is_put_off_ = is_put_off;
   }
-  // Returns null if the node has no consumers and the queue is not waiting for it.
+  // Returns the node's entry, or null if the node has no consumers and the queue is not waiting for it.
   Presence* find(NodeId node);
   Presence& find_or_add(NodeId node);
   void erase(const Presence& presence);
 
   std::vector<NodeId> nodes_;
-  std::vector<Presence> presence_;  // one for each of nodes_, in the same order
+  std::vector<Presence> presence_;  // the state of each node in nodes_, in the same order
   Instant not_before_ = 0;
   bool has_had_consumers_ = false;
   bool is_put_off_ = false;  // whether the queue's most recent due deletion was postponed

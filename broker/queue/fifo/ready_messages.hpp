@@ -20,15 +20,16 @@ namespace warren::broker {
 
 class DroppedMessages;
 
-// First in, first out within each priority; higher priorities first. A requeued message returns to its old position.
+// The ready messages of a queue: higher priorities first, and first in, first out within each priority. A requeued
+// message returns to its old position.
 class ReadyMessages {
  public:
-  // Without max_priority the queue ignores priorities.
+  // `max_priority`: the highest supported message priority, or nullopt if the queue ignores priorities.
   explicit ReadyMessages(std::optional<std::uint8_t> max_priority);
 
   bool empty() const { return size_ == 0; }
   std::size_t size() const { return size_; }
-  // Size of all bodies, in memory or not.
+  // The total body size of the ready messages, including those that are paged out.
   std::uint64_t body_bytes() const { return body_bytes_; }
 
   // Appends a new message. Requires: its position is higher than that of every message pushed before.
@@ -78,7 +79,7 @@ class ReadyMessages {
   // The priority of the next message. Requires: not empty.
   Priority next_priority() const { return levels_ == nullptr ? 0 : static_cast<Priority>(levels_->highest()); }
   std::size_t level_count() const { return levels_ == nullptr ? 1 : levels_->by_priority.size(); }
-  // Whether so many priorities have messages that a batch of small messages has only a few for each one's chunks.
+  // Whether so many priorities contain messages that paging out a batch would write only a few messages to each chunk.
   bool has_many_levels() const;
   PriorityLevel& priority(Priority priority) {
     return levels_ == nullptr ? single_level_ : levels_->by_priority[priority];
@@ -107,7 +108,7 @@ class ReadyMessages {
     unsigned highest() const;
     QueuedMessage pop_from(unsigned priority);
     Instant next_deadline() const;
-    // Returns an occupied level whose head has expired; see PriorityLevel::check_expiry().
+    // Returns a priority whose first message has expired and is in memory, if any (see PriorityLevel::check_expiry()).
     std::optional<unsigned> find_expired(Instant now);
   };
 
@@ -124,7 +125,7 @@ class ReadyMessages {
   std::size_t size_ = 0;
   std::uint64_t body_bytes_ = 0;
   PriorityLevel single_level_;
-  std::unique_ptr<Levels> levels_;  // null: no priorities, all messages are in single_level_
+  std::unique_ptr<Levels> levels_;  // the messages by priority; null if the queue uses only single_level_
 };
 
 }  // namespace warren::broker

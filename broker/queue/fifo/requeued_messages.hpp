@@ -22,8 +22,8 @@ namespace warren::broker {
 class RequeuedMessages {
  public:
   struct Entry {
-    QueuedMessage queued;          // queued.message is null if the message is paged out
-    std::uint32_t body_bytes = 0;  // set only if the message is paged out
+    QueuedMessage queued;          // the message and its position; queued.message is null if it is paged out
+    std::uint32_t body_bytes = 0;  // the body size; set only if the message is paged out
   };
 
   bool empty() const { return size_ == 0; }
@@ -60,8 +60,8 @@ class RequeuedMessages {
     Position last = 0;
     bool empty() const { return last < first; }
   };
-  // Returns the next positions to page out: a range of the last in-memory messages above front_end and below `below`.
-  // The range covers about `bytes`, and at most `positions` positions.
+  // Returns the next range of positions to page out: the last in-memory messages between the positions `front_end` and
+  // `below`, both excluded. The range covers about `bytes`, and at most `positions` positions.
   Span last_in_memory(Position front_end, Position below, std::size_t bytes, Position positions) const;
   // Drops the messages at first..last from memory if visit(const QueuedMessage&) is true. Returns the bytes freed.
   template <class Visit>

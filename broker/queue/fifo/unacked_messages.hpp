@@ -1,4 +1,4 @@
-// The unacked messages of a queue, by position.
+// The unacked messages of a queue, indexed by position.
 #pragma once
 
 #include <algorithm>
@@ -30,10 +30,10 @@ struct ConsumerChannel {
 };
 
 struct UnackedMessage {
-  QueuedMessage queued;     // queued.message is null if the message is paged out
-  ConsumerHandle consumer;  // none: delivered by basic.get
+  QueuedMessage queued;     // the message and its position; queued.message is null if it is paged out
+  ConsumerHandle consumer;  // the consumer that received the message; empty for basic.get
   ConsumerChannel channel;
-  // `body_bytes` and `priority` are set only if the message is paged out.
+  // The message's body size and priority. Both are set only if the message is paged out.
   std::uint32_t body_bytes = 0;
   Priority priority = 0;
 };
@@ -119,9 +119,9 @@ class UnackedMessages {
   void take_from(Page& page, Position first, Position last, const Wanted& wanted, Visit& visit);
 
   FlatMap<std::uint64_t, Page*> pages_;
-  Page* last_page_ = nullptr;  // the page used last
+  Page* last_page_ = nullptr;  // cache of the most recently used page
   std::size_t size_ = 0;
-  Page* next_to_page_out_ = nullptr;  // the first page of the ring, paged out next
+  Page* next_to_page_out_ = nullptr;  // the page to page out next, which heads the ring of in-memory pages
 };
 
 template <class Visit>

@@ -30,7 +30,7 @@ class HandOvers {
   // The event that a hand-over waits for:
   // - publishers: RoutesFlushed from every shard. There is no fence yet.
   // - backlog: the delivery of all ready messages below the fence. A requeue leads back to this state.
-  // - acks: the acks of the messages of its slots.
+  // - acks: the acks of the unacked messages in the moving slots.
   // - commit: the controller's commit of EndHandOver.
   enum class Wait : std::uint8_t { publishers, backlog, acks, commit };
   struct HandOver {
@@ -41,14 +41,15 @@ class HandOvers {
     // publishes are rejected.
     Instant known_since = 0;
     Wait wait = Wait::publishers;
-    Position fence = 0;  // all messages of the moving slots lie below this position; 0 exactly in Wait::publishers
+    // All messages of the moving slots lie below this position. It is 0 if and only if `wait` is Wait::publishers.
+    Position fence = 0;
     // The earliest time to propose EndHandOver for only some slots, or to repeat a proposal. kNever until the backlog
     // has been delivered once.
     Instant propose_at = kNever;
-    bool has_proposed_end = false;  // the last proposal was for all slots
+    bool has_proposed_end = false;  // whether the last EndHandOver proposal covered all slots
   };
 
-  // Opens and closes hand-overs to match the role's slot map. Requires: `role` lives until the next call.
+  // Starts and ends hand-overs to match the slot map in `role`. Requires: `role` lives until the next call.
   void set_role(const PartitionRole& role, const Now& now);
   void on(const RoutesFlushed& flushed);
   // Whether the partition accepts new messages for the slots in this range: it owns them, or is handing them over and
@@ -58,28 +59,29 @@ class HandOvers {
   // The partition then parks more messages than its limit allows, to reach that message. Otherwise two partitions that
   // exchange slots could deadlock.
   bool needs(const ReadyMessages& ready, HandOverId than) const;
-  // Must be called after each batch, and at the deadline. Returns the commands to propose.
+  // Advances the hand-overs, and returns the EndHandOver commands to propose. Must be called after each batch, and at
+  // deadline().
   std::vector<EndHandOver> step(const FifoMessages& messages, Instant wait_limit_ms, const Now& now);
   Instant deadline() const { return deadline_; }
   // The hand-overs in progress, oldest first.
   const std::vector<HandOver>& open() const { return open_; }
-  // `next_position`: the position that the partition's next message will get.
+  // Checks the consistency of the hand-overs. `next_position`: the position of the partition's next new message.
   void check_invariants(Position next_position) const;
 
  private:
   // Whether every shard of every running node routes by a slot map that includes this hand-over.
   bool is_flushed(HandOverId id) const;
-  // The slots of the hand-over that have unacked messages below the fence. None if there are too many to list in one
-  // EndHandOver, or a message is paged out and its slot unknown.
+  // Returns the hand-over's slots that have unacked messages below the fence. Returns nullopt if there are too many to
+  // list in one EndHandOver, or if a message is paged out, so that its slot is unknown.
   std::optional<std::vector<Slot>> busy_slots(const HandOver& hand_over, const UnackedMessages& unacked) const;
-  // Returns the command that ends the hand-over for all slots that are not busy, if one is due.
+  // Returns an EndHandOver command for the slots that have no older messages left, if it is time to propose one.
   std::optional<EndHandOver> examine(HandOver& hand_over, const FifoMessages& messages, Instant now);
 
   const PartitionRole* role_ = nullptr;
   std::vector<HandOver> open_;  // exactly the hand-overs in the slot map whose source is this partition
-  // Each shard's last report; cleared when no hand-over is open.
+  // The last RoutesFlushed command from each shard. Cleared when no hand-over is in progress.
   std::map<std::pair<NodeId, ShardIndex>, RoutesFlushed> flushed_;
-  Instant examine_at_ = 0;  // the earliest next examine(), throttled because it scans all unacked messages
+  Instant examine_at_ = 0;  // the earliest time for the next examine(), which scans all unacked messages
   Instant deadline_ = kNever;
 };
 

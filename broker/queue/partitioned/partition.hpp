@@ -35,8 +35,8 @@ class Partition final : public DeliveryRule {
   bool intercept(const QueueCommand& command, Consumers* consumers, const Now& now, QueueEffects& effects) override;
   // Rejects a message that was routed here by an outdated slot map, but only if its publisher can handle the nack.
   bool admit(const Enqueue& publish) override;
-  // Applies this partition's share of the queue's length limits. If a limit is reached, releases the parked messages so
-  // that the limit can act on them.
+  // Applies this partition's share of the queue's length limits. If a limit is reached, releases the messages that a
+  // hand-over holds back, so that the limit can act on them.
   bool prepare_limits(QueueLimits& limits, const Message& added) override;
 
   bool chooses_active_consumer() const override { return true; }
@@ -46,7 +46,7 @@ class Partition final : public DeliveryRule {
   bool may_serve_get(const ConsumerChannel& channel) const override { return may_serve(Receiver{channel, {}}); }
 
   bool may_skip_line(const Consumers& consumers) const override { return !has_arriving_slots_ && may_serve(consumers); }
-  // Parks the messages at the head of the partition whose slots are still being handed over from another partition.
+  // Holds back the messages at the head of the partition whose slots another partition is still handing over.
   bool prepare_head() override;
   void on_delivered(const ConsumerChannel& channel, ConsumerHandle handle) override;
   void end_requeue(RequeueCause cause, bool may_be_in_use, const Now& now) override;
@@ -61,15 +61,16 @@ class Partition final : public DeliveryRule {
   std::size_t footprint_bytes() const override { return sizeof(Partition); }
   void check_invariants() const override;
 
-  // How many more messages the active consumer would finish within about 200 ms, at the pace that it has just shown.
-  // Zero without a consumer, and for a slow one.
+  // How many more messages the active consumer would finish within about 200 ms at its recent rate. Zero if there is no
+  // consumer, or the consumer is slow.
   std::size_t spare_capacity(Instant now) const;
 
   // ---- for operators ----
 
   const PartitionRole& role() const { return *role_; }
   const HandOvers& hand_overs() const { return hand_overs_; }
-  // Whether this consumer may receive a message now. False while another receiver holds unacked messages, and for null.
+  // Whether this consumer may receive a message now. False if `consumer` is null, or while another consumer or a
+  // basic.get caller holds unacked messages.
   bool may_serve(const QueueConsumer* consumer) const;
   std::size_t parked() const { return parked_.size(); }
   // When the active consumer became active.
@@ -81,19 +82,19 @@ class Partition final : public DeliveryRule {
  private:
   struct Receiver {
     ConsumerChannel channel;
-    ConsumerHandle handle;  // none: the channel calls basic.get
+    ConsumerHandle handle;  // the consumer; empty if the channel uses basic.get
     friend bool operator==(const Receiver&, const Receiver&) = default;
   };
   // Finds the slot that receives the majority of the messages, in constant memory (Boyer and Moore, 1981).
   struct MajorityVote {
     Slot candidate = 0;
-    std::uint32_t lead = 0;  // a lower bound of the candidate's votes
+    std::uint32_t lead = 0;  // a lower bound on the number of messages in the `candidate` slot
     std::uint32_t votes = 0;
 
     void add(Slot slot);
   };
 
-  // Whether no other receiver has an unacked message.
+  // Whether `receiver` may get a message now, because no other consumer or channel holds an unacked message.
   bool may_serve(const Receiver& receiver) const;
   bool has_all_unacked(const QueueConsumer& consumer) const;
   // Activates a consumer if none is active. The consumers later balance the partitions among themselves with
@@ -105,17 +106,18 @@ class Partition final : public DeliveryRule {
   void announce_to(const QueueConsumer& consumer, const Consumers& consumers, QueueEffects& effects) const;
 
   FifoMessages& messages_;
-  HeldGroup& parked_;                          // empty unless has_arriving_slots_
-  std::shared_ptr<const PartitionRole> role_;  // null only before the first apply_settings()
+  HeldGroup& parked_;  // messages held back until their slot's hand-over ends; empty unless has_arriving_slots_
+  std::shared_ptr<const PartitionRole> role_;  // this partition's number and slot map; null before apply_settings()
   HandOvers hand_overs_;
-  Receiver receiver_;              // holds all unacked messages; empty: several receivers may hold some
+  // The consumer or channel that holds all unacked messages. Empty if they may be spread over several receivers.
+  Receiver receiver_;
   std::uint32_t activations_ = 0;  // counts the changes of the active consumer
   bool has_arriving_slots_ = false;
   ConsumerIdentity announced_ = 0;  // the active consumer that was last announced to all consumers
-  bool is_unannounced_ = true;      // an activation has not been announced to all consumers yet
-  // After a failover or a lost connection, messages become ready again although their consumer may still be processing
-  // them. Until this time, only a consumer that claims the partition becomes active. This lets the previous consumer
-  // return before its messages go to another consumer.
+  bool is_unannounced_ = true;      // whether a change of active consumer has yet to be announced to all consumers
+  // Until this time, only a consumer that claims the partition can become active. After a failover or a lost
+  // connection, messages become ready again although their consumer may still be processing them. The delay lets that
+  // consumer return before its messages go to another consumer.
   Instant await_claim_until_;
   Instant elect_at_ = kNever;  // when to retry elect(); kNever unless consumers wait for await_claim_until_
   WallSeconds active_since_s_ = 0;

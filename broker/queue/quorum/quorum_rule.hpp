@@ -16,8 +16,8 @@ namespace warren::broker {
 
 class QuorumRule final : public DeliveryRule {
  public:
-  // `follows_owner`: the queue had an earlier owner or process, and so begins with a Takeover. Requires: `messages` and
-  // `held_back` outlive this.
+  // If `follows_owner`, the queue had an earlier owner or process, so channels may first reclaim their unacked messages
+  // (Takeover). Requires: `messages` and `held_back` outlive this.
   QuorumRule(FifoMessages& messages, HeldBack& held_back, bool follows_owner);
 
   bool apply_settings(const QueueSettings& settings, const Now& now) override;
@@ -43,7 +43,8 @@ class QuorumRule final : public DeliveryRule {
   void check_invariants() const override;
 
  private:
-  std::unique_ptr<Takeover> takeover_;  // null: the takeover has ended, or the queue began without one
+  // The state of the period after a failover in which channels reclaim unacked messages; null outside that period.
+  std::unique_ptr<Takeover> takeover_;
 };
 
 }  // namespace warren::broker

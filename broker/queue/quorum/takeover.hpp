@@ -23,22 +23,22 @@ namespace warren::broker {
 // must deliver nothing while this object exists, or newer messages would overtake the unclaimed ones.
 class Takeover {
  public:
-  // The takeover ends after this time even if a running node has not sent ReclaimsSent. Normally all nodes send it
-  // within milliseconds.
+  // The longest time that a new owner waits for all running nodes to send ReclaimsSent. Normally they send it within
+  // milliseconds.
   static constexpr Instant kWait_ms = 500;
   // The timeout that replaces kWait_ms while delivered messages are still being read from the store.
   static constexpr Instant kReadWait_ms = 2000;
-  // At most this many messages are held back. Further ones cannot be reclaimed, and are redelivered.
+  // The maximum number of delivered messages that channels can reclaim. Any further messages are redelivered.
   static constexpr std::size_t kMessagesMax = 65'536;
 
   // Requires: both arguments outlive this.
   Takeover(FifoMessages& messages, HeldBack& held_back)
       : messages_(messages), unclaimed_(held_back.group(HoldReason::unclaimed)) {}
 
-  // Holds back the messages at the head of the queue that a former owner has delivered. If some are paged out, it
-  // stops there, and continues at the next call. Requires: called before anything else removes ready messages.
+  // Holds back the messages at the head of the queue that a former owner has delivered. Stops at a paged-out message,
+  // and continues at the next call. Requires: called before anything else removes ready messages.
   void collect();
-  // Whether collect() waits for a chunk.
+  // Whether collect() is waiting for a chunk of delivered messages to be read from the store.
   bool is_reading() const { return is_reading_; }
   bool has_unclaimed() const { return unclaimed_.size() != 0; }
   // Makes the messages that no channel has reclaimed ready for redelivery. No other call may follow.
@@ -75,10 +75,10 @@ class Takeover {
   HeldGroup& unclaimed_;                 // held-back messages that await a Reclaim; all from former epochs
   std::vector<AddressedCommand> early_;  // commands saved by defer(); collecting stops at kMessagesMax of them
   std::vector<ReclaimsSent> done_;       // the shards that have sent all their Reclaims, each listed once
-  std::size_t collected_ = 0;            // messages collected so far; from unclaimed_.size() to kMessagesMax
-  Instant began_ = kNever;               // when the queue gained its majority; kNever: it has none
-  bool is_reading_ = false;              // collect() waits for a chunk; never true together with is_collected_
-  bool is_collected_ = false;            // collect() has ended for good
+  std::size_t collected_ = 0;  // how many messages collect() has held back; from unclaimed_.size() to kMessagesMax
+  Instant began_ = kNever;     // when the queue gained a majority of its members; kNever without a majority
+  bool is_reading_ = false;    // collect() waits for a chunk; never true together with is_collected_
+  bool is_collected_ = false;  // whether collect() has finished holding back messages
 };
 
 }  // namespace warren::broker

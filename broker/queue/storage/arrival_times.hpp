@@ -24,7 +24,7 @@ class ArrivalTimes {
     WallSeconds time_s = 0;
     friend constexpr bool operator==(const Mark&, const Mark&) = default;
   };
-  // Above this number of marks, old marks are thinned out. A message's age is then overestimated by a small fraction.
+  // The number of marks above which old marks are thinned out. A message's age is then slightly overestimated.
   static constexpr std::size_t kMarksMax = 512;
 
   bool empty() const { return marks_.empty(); }
@@ -57,7 +57,7 @@ class ArrivalTimes {
  private:
   void thin_out();
 
-  std::vector<Mark> marks_;  // at most kMarksMax; positions and times are strictly ascending
+  std::vector<Mark> marks_;  // at most kMarksMax marks, whose positions and times are strictly ascending
 };
 
 }  // namespace warren::broker

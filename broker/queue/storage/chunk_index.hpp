@@ -14,7 +14,7 @@
 
 namespace warren::broker {
 
-// A bit per position of a chunk. Takes no memory until a bit is set.
+// A bitmap with one bit for each position in a chunk. It allocates no memory until a bit is set.
 class PositionBitmap {
  public:
   bool test(Position offset) const {
@@ -40,7 +40,7 @@ class ChunkIndex {
     std::uint32_t messages = 0;
     std::uint32_t live = 0;
     std::uint64_t body_bytes = 0;
-    WallMs earliest_deadline = kNever;  // see ChunkMeta
+    WallMs earliest_deadline = kNever;  // a lower bound on the deadlines of the remaining messages
     bool stored = false;                // whether the store has finished writing the chunk
     bool dirty = false;                 // whether `removed` has changes that are not in the store yet
     PositionBitmap removed;             // messages that left the queue, and positions without a message
@@ -75,7 +75,7 @@ class ChunkIndex {
   // Returns the first position of the next chunk of this priority that begins above this position.
   std::optional<Position> next_first(Priority priority, Position position) const;
 
-  // Removes a message from its chunk. Does nothing if it is in none.
+  // Marks a message as removed from its chunk. Does nothing if no chunk contains the message.
   void mark_removed(Priority priority, Position position);
   // Removes all messages at first..last from their chunks and calls on_removed(position) for each.
   template <class OnRemoved>

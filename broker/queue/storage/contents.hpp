@@ -15,8 +15,8 @@
 
 namespace warren::broker {
 
-// The low bits of a position number the messages within one epoch (term of ownership). Each epoch has its own range, so
-// a position identifies one message regardless of which owner assigned it. The first epoch begins at position 1.
+// The number of low bits of a position that count the messages within one epoch. Each epoch has its own range, so a
+// position identifies one message regardless of which owner assigned it. The first epoch begins at position 1.
 inline constexpr int kEpochBits = 42;
 // The last epoch whose positions fit into the 63 bits of QueuedMessage::position. In later epochs, a queue accepts no
 // messages.
@@ -45,12 +45,12 @@ inline Priority priority_of(const Message& message, std::size_t levels) {
 StoredMessage to_stored_message(const QueuedMessage& queued, const Now& now);
 
 struct QueueContents {
-  std::unique_ptr<QueueStorage> storage;     // null: nothing was ever stored
-  Position next_position = 1;                // all positions in use are lower
+  std::unique_ptr<QueueStorage> storage;     // the chunks and other stored state; null if nothing was ever stored
+  Position next_position = 1;                // the position for the next new message; all positions in use are lower
   std::vector<QueuedMessage> messages = {};  // all messages that are not in a stored chunk, sorted by position
   // How recent this replica is; only mirrors and the queue's host maintain it.
   ReplicaState replica = {};
-  ArrivalTimes arrivals = {};  // maintained only by FIFO queues and mirrors
+  ArrivalTimes arrivals = {};  // the messages' arrival times; maintained only by FIFO queues and mirrors
   // Every message below this position is known to be on enough replicas to be confirmed.
   Position replicated_end = 0;
 };
@@ -61,8 +61,8 @@ QueueContents load_contents(RecoveredQueue recovered, std::size_t levels, const 
 // Flags all messages that were published in the epochs up to and including `last` as redelivered.
 void mark_redelivered(QueueContents& contents, std::size_t levels, Epoch last);
 
-// Removes the deduplication keys that a new owner must not use: those without a window whose messages are gone, and
-// those whose messages the end of a split brain could remove. For `last_split_epoch`, see EpochHistory.
+// Removes the deduplication keys that a new owner must not use: keys without a window whose messages are gone, and keys
+// whose messages could be discarded when a split brain ends. For `last_split_epoch`, see EpochHistory.
 void check_keys(QueueContents& contents, Epoch last_split_epoch);
 
 // Appends the positions of the messages left in all chunks for which wanted(priority, first position) is true.

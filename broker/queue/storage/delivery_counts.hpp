@@ -15,11 +15,11 @@ namespace warren::broker {
 // one entry, called a run.
 class DeliveryCounts {
  public:
-  // The maximum number of runs that a checkpoint or a replica's catch-up transfers, in one record. The delivery counts
-  // of messages beyond these runs restart at zero.
+  // The maximum number of runs (ranges of equal counts) in the single record that a checkpoint or a replica's catch-up
+  // transfers. The delivery counts of messages beyond these runs restart at zero.
   static constexpr std::size_t kSnapshotRunsMax = 65'536;
 
-  // The count of a message that a client has rejected for good.
+  // The special delivery count that marks a message as rejected without requeue.
   static constexpr std::uint32_t kRejected = UINT32_MAX;
 
   // Returns the delivery count of the message at `position`, or zero if the message was never requeued.
@@ -33,7 +33,7 @@ class DeliveryCounts {
   void check_invariants() const;
 
  private:
-  std::map<Position, CountRun> runs_;  // keyed by last position; runs do not overlap
+  std::map<Position, CountRun> runs_;  // non-overlapping runs of equal counts, keyed by their last position
 };
 
 }  // namespace warren::broker

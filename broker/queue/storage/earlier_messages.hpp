@@ -27,21 +27,21 @@ class WrittenMessages {
  public:
   // Remembers that a message was written at `log_offset`. Requires: its body is large, and offsets ascend across calls.
   void add(const Message& message, std::uint64_t log_offset);
-  // Returns the log offset of an earlier message that shares this message's body buffer and has an equal head, if a
-  // record at `log_offset` is close enough to refer to it. Requires: the body is large.
+  // Returns the log offset of an earlier message that shares this message's body buffer and is otherwise encoded
+  // identically, if a record at `log_offset` is close enough to refer to it. Requires: the body is large.
   std::optional<std::uint64_t> find(const Message& message, std::uint64_t log_offset);
   void clear();
 
  private:
   struct Written {
-    std::weak_ptr<const SharedBytes> body;  // prevents the body's address from being reused
+    std::weak_ptr<const SharedBytes> body;  // the message's body; this reference prevents its address from being reused
     std::string head;                       // the encoded message without its body
     std::uint64_t log_offset = 0;
   };
 
-  FlatMap<std::uintptr_t, Written> by_body_;  // by Message::body_address()
+  FlatMap<std::uintptr_t, Written> by_body_;  // recently written messages, keyed by Message::body_address()
   std::uint64_t first_offset_ = 0;            // log offset of the oldest entry, if there is one
-  ByteBuffer head_;                           // scratch buffer for encoding a head
+  ByteBuffer head_;                           // scratch buffer for encoding a message without its body
 };
 
 // Keeps the recent messages with large bodies while the WAL is read, because later records may refer to them.
@@ -58,7 +58,7 @@ class EarlierMessages {
     MessageRef message;
   };
 
-  std::deque<Read> messages_;  // ascending, within kEarlierDistanceMax of the last one
+  std::deque<Read> messages_;  // remembered messages by ascending offset, within kEarlierDistanceMax of the last
 };
 
 }  // namespace warren::broker

@@ -55,15 +55,15 @@ struct MessageParts {
   std::string_view exchange;
   std::string_view routing_key;
   std::string_view properties;
-  std::string_view body;         // empty if the body is shared
+  std::string_view body;         // the body's bytes; empty if the body is stored separately as `shared_body`
   std::uint64_t body_bytes = 0;  // size of the body, even if it is shared
   BodyId shared_body;
 };
 
 // Decodes a message without building it. If the bytes are invalid, returns false and marks the reader as invalid.
 bool read_message_parts(VarintReader& reader, MessageParts& parts);
-// Like read_message_parts(), but decodes only a head, whose body is in another record and not a shared body in the
-// store. `parts.body` stays empty.
+// Like read_message_parts(), but decodes a message without its body, which is in another record (and not a shared body
+// in the store). `parts.body` stays empty.
 bool read_message_head(VarintReader& reader, MessageParts& parts);
 // Like read_message_parts(), but the body must be in the record itself: a shared body counts as invalid.
 bool read_whole_message(VarintReader& reader, MessageParts& parts);

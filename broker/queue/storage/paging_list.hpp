@@ -22,13 +22,13 @@ class PagingList {
   struct Entry {
     PagedMessages* owner = nullptr;
     std::size_t size = 0;
-    unsigned size_class = 0;  // 0: not listed
+    unsigned size_class = 0;  // the bit width of `size`, or 0 if the queue is not listed
     ListLinks links = {};
   };
 
   // The size of all queues together.
   std::size_t total() const { return total_; }
-  // By how much the total exceeds this limit.
+  // Returns by how much total() exceeds `limit`, or 0 if it does not.
   std::size_t excess_over(std::size_t limit) const { return total_ - std::min(total_, limit); }
   // Sets the size of a queue, and adds the queue to the list. A size of 0 removes it.
   void set(Entry& entry, std::size_t size);
@@ -61,19 +61,19 @@ struct PagedMessages {
 
   QueueMessages& messages;
   PagingList::Entry ready;
-  std::size_t ready_large_body_bytes = 0;              // as of the last PagingLists::update()
-  std::unique_ptr<PagingList::Entry> unacked = {};     // null before the first unacked message
-  std::unique_ptr<PagingList::Entry> replicated = {};  // null before the first replicated message
-  std::unique_ptr<PagingList::Entry> keys = {};        // null before the first deduplication key
+  std::size_t ready_large_body_bytes = 0;  // MemoryUse::ready_large_body_bytes at the last PagingLists::update()
+  std::unique_ptr<PagingList::Entry> unacked = {};     // entry in PagingLists::unacked; null until first needed
+  std::unique_ptr<PagingList::Entry> replicated = {};  // entry in PagingLists::replicated; null until first needed
+  std::unique_ptr<PagingList::Entry> keys = {};        // entry in PagingLists::keys; null until first needed
 };
 
 // The queues and mirrors of one shard, listed by each kind of memory use (see MemoryUse), to choose what to page out.
 struct PagingLists {
-  PagingList ready;                        // in bytes
-  PagingList unacked;                      // in bytes
-  PagingList replicated;                   // in messages
-  PagingList keys;                         // deduplication keys, in bytes; these are evicted rather than paged out
-  std::size_t ready_large_body_bytes = 0;  // summed over all queues; at most ready.total()
+  PagingList ready;       // queues by the bytes of their ready messages in memory
+  PagingList unacked;     // queues by the bytes of their unacked messages in memory
+  PagingList replicated;  // mirrors and mirrored queues by their number of ready messages in memory
+  PagingList keys;        // queues by the bytes of their deduplication keys, which are evicted rather than paged out
+  std::size_t ready_large_body_bytes = 0;  // the part of ready.total() that is in large bodies
 
   // Refreshes a queue's sizes in all lists. Must be called whenever its messages may have changed.
   void update(PagedMessages& paged);

@@ -20,12 +20,12 @@ namespace warren::broker {
 struct MemoryUse {
   std::size_t ready_bytes = 0;    // ready messages, which page_out() can free
   std::size_t unacked_bytes = 0;  // unacked messages, most of which page_out_unacked() can free
-  // The part of ready_bytes that is in large bodies, which other queues may share. A queue may report less.
+  // The part of ready_bytes that is in large bodies, which other queues may share. It may be an underestimate.
   std::size_t ready_large_body_bytes = 0;
   // The number of ready messages in memory if this is a mirror or a mirrored queue, and otherwise 0. These messages
   // must be handed over when the queue's owner changes.
   std::size_t replicated_messages = 0;
-  std::size_t key_bytes = 0;  // deduplication keys
+  std::size_t key_bytes = 0;  // memory used by deduplication keys
 };
 
 // The interface through which storage and replication access the messages of a queue or mirror. Every message has a
@@ -35,7 +35,7 @@ class QueueMessages {
   virtual ~QueueMessages() = default;
 
   QueueRef ref() const { return ref_; }
-  // The number of priorities, which never changes.
+  // The number of message priorities that the queue supports. It never changes.
   virtual std::size_t levels() const = 0;
   // Takes over contents from recovery, a mirror or an earlier epoch. Requires: there are no messages yet.
   virtual void load(QueueContents contents) = 0;
@@ -53,7 +53,8 @@ class QueueMessages {
   virtual std::span<const NodeId> consumer_nodes() const { return {}; }
   // The table that detects duplicate publishes after a failover, or null if there is none. See QueueStorage::senders().
   virtual const SenderTable* senders() const = 0;
-  // The deduplication keys, or null if there have never been any. The next batch of the queue records a change.
+  // The deduplication keys, or null if there have never been any. Changes to them are recorded in the queue's next
+  // batch.
   virtual KeyTable* keys() const { return nullptr; }
 
   // The current time on the clock that this queue's deadlines use on disk. Pass it to to_wall() and to_instant().

@@ -74,7 +74,8 @@ class QueueStorage {
   // The table that detects duplicate publishes after a failover, or null if this replica has no record of the numbered
   // publishes that its messages came from.
   SenderTable* senders() const { return senders_.get(); }
-  // Returns the sender table. If there is none, creates one that knows all publishes from epoch `since` on.
+  // Returns the table that detects resent publishes. If there is none, creates a table that covers all publishes from
+  // epoch `since` on.
   SenderTable& senders(Epoch since) {
     if (senders_ == nullptr) senders_ = std::make_unique<SenderTable>(since);
     return *senders_;
@@ -117,7 +118,7 @@ class QueueStorage {
   };
   struct Counted {
     DeliveryCounts counts;
-    std::vector<CountRun> for_wal;  // the changes of this batch
+    std::vector<CountRun> for_wal;  // the count changes of this batch that the WAL must record
     std::vector<CountRun> for_mirrors;
   };
 
@@ -147,7 +148,7 @@ class QueueStorage {
   std::unique_ptr<OffsetMap> offsets_;
   std::unique_ptr<SenderTable> senders_;
   std::unique_ptr<KeyTable> keys_;
-  std::unique_ptr<DelayClock> clock_;  // null: deadlines are stored by the wall clock
+  std::unique_ptr<DelayClock> clock_;  // the clock for a delayed queue's stored deadlines; null: the wall clock
   std::vector<NodeId> consumer_nodes_;
   bool have_consumer_nodes_changed_ = false;  // whether consumer_nodes_ changed since the last flush()
   bool mirrored_ = false;

@@ -15,7 +15,7 @@ namespace warren::broker {
 // owner of epoch 67 began with every confirmed message. Zero: the replica has never caught up with an owner.
 struct ReplicaVersion {
   Epoch epoch = {};
-  std::uint64_t batch = 0;  // batch number within the epoch; 0: the contents with which the owner began
+  std::uint64_t batch = 0;  // batch number within the epoch; 0 stands for the owner's initial contents
   friend constexpr auto operator<=>(const ReplicaVersion&, const ReplicaVersion&) = default;
 };
 
@@ -28,8 +28,8 @@ enum class Trust : std::uint8_t {
   // The replica has caught up with an owner, or has become the owner, since this process started. Its version covers
   // everything that it has ever acknowledged.
   verified,
-  // The replica is known to lack messages that its version covers. This state survives restarts, and ends with a
-  // catch-up.
+  // The replica is known to lack messages that its version covers. This state survives restarts, and ends when the
+  // replica catches up with an owner.
   damaged,
 };
 

@@ -13,27 +13,26 @@
 
 namespace warren::broker {
 
-// After a failover, a shard sends all its unanswered publishes again, and the new owner may already have some of them.
-// So the shard acts as a *producer*: it gives its publishes to one queue consecutive numbers under a *producer id*, and
-// the queue remembers the last number of each shard. If that is 43, then 43 is a repeat, 44 is new, and 45 has
-// overtaken a publish that was lost.
+// Detects publishes that are resent after a failover, which the new owner may already hold. Each shard acts as a
+// *producer*: it numbers its publishes to one queue consecutively under a *producer id*, and this table remembers each
+// shard's last number. If that is 43, then 43 is a repeat, 44 is new, and 45 has overtaken a lost publish.
 //
-// The table is replicated in the same batches as the messages, so a promoted mirror has a table that matches its
-// messages. It is never persisted, so a restarted process has none. When the table cannot tell whether a publish was
-// accepted, the queue takes it again and flags it as redelivered. A nack would lose the messages of a client without
-// confirms, so only a queue to which a duplicate would do harm sends one (Enqueue::may_be_duplicate).
+// The table is replicated in the same batches as the messages, so it matches the messages of a promoted mirror. It is
+// never persisted, so it is lost in a restart. When the table cannot tell whether a publish was accepted, the queue
+// accepts it again and flags it as redelivered. A nack would lose the message of a client without confirms, so a queue
+// nacks such a publish only if a duplicate would do harm (Enqueue::may_be_duplicate).
 class SenderTable {
  public:
   enum class Verdict : std::uint8_t {
     is_new,       // a new publish: enqueue it; it counts as accepted unless on_rejected() follows
     is_accepted,  // a duplicate of an accepted publish: confirm it, but do not enqueue it
-    may_be_new,   // like is_new, but the queue may already hold the message
+    may_be_new,   // enqueue the publish as for is_new, although the queue may already hold the message
     is_doubtful,  // the publish was or may have been rejected before: nack it
     is_early,     // out of sequence: drop the publish to preserve the order; its shard will resend it
   };
 
-  // `since`: the first epoch from which on the table knows every publish. A publish that is resent from an earlier
-  // epoch may already be in the queue although the table does not contain its number.
+  // Creates a table that covers every publish from epoch `since` on. A publish that is resent from an earlier epoch may
+  // already be in the queue although the table does not contain its number.
   explicit SenderTable(Epoch since) : since_(since) {}
 
   // Classifies a publish by its sequence number, and records that number. `epoch`: the queue's current epoch. Requires:
@@ -65,10 +64,12 @@ class SenderTable {
     ShardIndex shard = 0;
     ProducerId producer = 0;
     std::uint64_t last = 0;  // the highest sequence number that admit() has recorded
-    // Publishes up to this number are doubtful. Later ones up to `last` were accepted, except those in `rejected`.
+    // Publishes up to this number may have been rejected (Verdict::is_doubtful). Later publishes up to `last` were
+    // accepted, except those in `rejected`.
     std::uint64_t last_doubtful = 0;
-    std::vector<Numbers> rejected = {};   // the most recent ranges of rejected publishes, ascending
-    std::uint64_t last_before_split = 0;  // see doubt_through(); mirrors receive these numbers as doubtful
+    std::vector<Numbers> rejected = {};  // the most recent ranges of rejected publishes, ascending
+    // The value of `last` when doubt_through() was called. Mirrors receive the numbers up to it as doubtful.
+    std::uint64_t last_before_split = 0;
   };
 
   Sender* find(const SessionRef& resender);
@@ -76,7 +77,7 @@ class SenderTable {
   Verdict admit_again(const Enqueue& publish, Epoch epoch);
   void reject_last(Sender& sender);
 
-  Epoch since_;       // the first epoch from which on the table knows every publish
+  Epoch since_;       // the table covers every publish from this epoch on
   Epoch last_epoch_;  // the last epoch in which a publish was accepted
   std::vector<Sender> senders_;
   bool has_changed_ = false;

@@ -20,7 +20,7 @@
 
 namespace warren::broker {
 
-// The priority of a message in its queue. Each priority has its own order.
+// The priority of a message in its queue. Messages are ordered separately within each priority.
 using Priority = std::uint8_t;
 
 // A message as the store and the WAL keep it.
@@ -30,7 +30,7 @@ struct StoredMessage {
   WallMs deadline = kNever;
   bool redelivered = false;
   bool shared = false;      // whether the body had other references when the queue wrote the message
-  BodyId shared_body = {};  // ID of the shared body in the store; none: the body is in the record
+  BodyId shared_body = {};  // id of the separately stored body; empty if the body is in this message's record
 };
 
 // Identifies a chunk: paged-out messages of one priority of one queue, sorted by position and stored as one record.
@@ -45,7 +45,7 @@ struct ChunkKey {
 // A request to write a chunk. The queue's on_chunk_written() is called once the store has written it.
 struct ChunkWrite {
   ChunkKey key;
-  std::vector<StoredMessage> messages;  // ascending by position, never empty
+  std::vector<StoredMessage> messages;  // the chunk's messages, sorted by position; never empty
 };
 inline std::size_t footprint_bytes(const ChunkWrite& write) {
   std::size_t bytes = 0;
@@ -53,8 +53,8 @@ inline std::size_t footprint_bytes(const ChunkWrite& write) {
   return bytes;
 }
 
-// The store's metadata for a chunk. `removed` has a bit for each position from the first one on, set if the message was
-// removed or must not survive a restart.
+// The store's metadata for a chunk. `removed` contains one bit for each position from `key.first` on, which is set if
+// the message was removed or must not survive a restart.
 struct ChunkMeta {
   ChunkKey key;
   Position last = 0;
@@ -62,34 +62,34 @@ struct ChunkMeta {
   std::uint64_t body_bytes = 0;       // total body size when the chunk was written
   WallMs earliest_deadline = kNever;  // lower bound of the deadlines of the remaining messages
   std::vector<std::uint64_t> removed = {};
-  std::vector<BodyId> bodies = {};  // shared bodies of its messages; ascending, each once
-  bool changed = false;             // recovery only, not persisted: `removed` differs from the store
-  bool gone = false;                // recovery only, not persisted: the chunk is invalid and must be erased
-  // Recovery only, not persisted: if `changed`, the version of `removed` that the store contains.
+  std::vector<BodyId> bodies = {};  // ids of the separately stored bodies that the chunk uses; sorted and unique
+  bool changed = false;             // whether `removed` differs from the store; used only in recovery, not persisted
+  bool gone = false;  // whether the chunk is invalid and must be erased; used only in recovery, not persisted
+  // The version of `removed` that the store contains, if `changed`. Used only in recovery, and not persisted.
   std::vector<std::uint64_t> removed_in_store = {};
 };
 
 struct MessageFilter;
 
 // The purposes for which a chunk is read. The purpose decides which component receives the result.
-struct ForQueue {};  // for delivery, expiry or dead-lettering; see Queue::on_chunk_loaded()
+struct ForQueue {};  // a read for delivery, expiry or dead-lettering; see Queue::on_chunk_loaded()
 struct ForCatchUp {
   NodeId mirror;  // the node whose replica lacks the messages
 };
-struct ForDigest {};  // to compare the queue with its mirrors
-struct ForReplay {};  // to republish divergent messages
+struct ForDigest {};  // a chunk read to compare the queue with its mirrors
+struct ForReplay {};  // a chunk read to republish divergent messages
 struct ForScan {
   std::uint64_t id = 0;  // id of the MessageScan
 };
-struct ForScrub {};  // only to detect corruption
+struct ForScrub {};  // a chunk read by the scrub, only to detect corruption
 // A second read of a corrupt chunk that no other replica could repair.
 struct ForReread {
   std::uint64_t repair = 0;
 };
-// To supply messages to a repair or a merge.
+// A chunk read that supplies messages to a repair or a merge.
 struct ForSupply {
-  NodeId requester;          // may be this node
-  std::uint64_t repair = 0;  // the id that the requester has chosen
+  NodeId requester;          // the node that asked for the messages, which may be this node
+  std::uint64_t repair = 0;  // the id that the requester has chosen for the repair
 };
 using ChunkPurpose = std::variant<ForQueue, ForCatchUp, ForDigest, ForReplay, ForScan, ForScrub, ForReread, ForSupply>;
 
@@ -99,8 +99,8 @@ struct ChunkRequest {
   Priority priority = 0;
   Position first = 0;
   ChunkPurpose purpose = ForQueue{};
-  std::shared_ptr<const MessageFilter> filter = {};  // only matching messages are returned; null: all
-  // Messages with a later deadline are returned without their content.
+  std::shared_ptr<const MessageFilter> filter = {};  // if set, only the messages that match are returned
+  // Messages whose deadline is later than this time are returned without their content.
   WallMs due_until = kNever;
 
   template <class Purpose>
@@ -128,18 +128,19 @@ struct CountRun {
 struct QueueMeta {
   QueueId queue;
   Position next_position = 1;
-  std::vector<Position> delivered = {};        // by priority: messages up to this position were delivered
-  std::optional<OffsetMap> offsets = {};       // only for a stream
-  std::vector<CountRun> delivery_counts = {};  // see DeliveryCounts::snapshot()
-  std::optional<ClockReading> clock = {};      // the last DelayClock reading; none: deadlines use the wall clock
+  std::vector<Position> delivered = {};        // the highest delivered position of each priority
+  std::optional<OffsetMap> offsets = {};       // a stream's offset map; unset for other queues
+  std::vector<CountRun> delivery_counts = {};  // the requeue counts, from DeliveryCounts::snapshot()
+  std::optional<ClockReading> clock = {};      // the last DelayClock reading; unset if deadlines use the wall clock
   ArrivalTimes arrivals = {};
 };
 
 // The deduplication keys of a queue, as recovery found them.
 struct RecoveredKeys {
-  std::vector<DeduplicationKey> keys = {};  // strictly ascending by position; `time` is a WallMs
+  std::vector<DeduplicationKey> keys = {};  // the keys, strictly ascending by position; their `time` is a WallMs
   std::vector<Position> blocks = {};        // the first position of each block of keys in the store
-  PositionRange in_wal = {};                // covers the keys that the WAL adds or forgets; `first` is 0 if none
+  // The range of positions whose keys the WAL adds or forgets. `first` is 0 if there are none.
+  PositionRange in_wal = {};
 };
 
 // A queue as recovery found it in the store and the WAL.

@@ -25,7 +25,8 @@ inline void append_varint(ByteBuffer& out, std::uint64_t number) {
   out.append({bytes, static_cast<std::size_t>(put_varint(bytes, number) - bytes)});
 }
 
-// Reads from the front of a view. After an error ok() is false, and all further reads return zero or nothing.
+// Reads varints and bytes from a string_view. After an error, ok() is false and further reads return zero or an empty
+// view.
 class VarintReader {
  public:
   explicit VarintReader(std::string_view bytes) : begin_(bytes.data()), at_(begin_), end_(begin_ + bytes.size()) {}

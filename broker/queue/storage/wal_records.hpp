@@ -92,15 +92,16 @@ struct ReferredMessage {
 // large message.
 struct PeerRecords {
   ByteBuffer bytes;
-  std::vector<ReferredMessage> messages;  // strictly ascending by offset, which is at most the size of the bytes
+  // The referenced messages, strictly ascending by offset. No offset exceeds the size of `bytes`.
+  std::vector<ReferredMessage> messages;
 
   // The size of the records once all referenced messages are inserted.
   std::size_t whole_bytes() const;
 };
 using PeerRecordsRef = std::shared_ptr<const PeerRecords>;
 
-// When a new message may bypass the WAL and be written only to the store: never, if its queue has a paged-out backlog,
-// or also if its body is long (decision 59).
+// The condition under which a new message may bypass the WAL and be written only to the store (decision 59).
+// `in_backlog`: its queue has a paged-out backlog. `in_backlog_or_if_long`: the same, or its body is long.
 enum class WalBypass : std::uint8_t { never, in_backlog, in_backlog_or_if_long };
 
 // Encodes one batch of WAL or replication records: those that one step of a shard produces.
@@ -108,7 +109,7 @@ class WalRecordWriter {
  public:
   enum class LargeMessages : std::uint8_t {
     copied,    // a large message is copied into the batch once, for all its queues
-    shared,    // like `copied`, but also deduplicated across batches and by body
+    shared,    // like `copied`, but a record may also refer to an earlier batch, or to another message's body
     referred,  // large messages are referenced and not copied; for take_for_peers()
   };
   // A queue that has records in this batch, and the range of positions that they enqueue (first is 0 if there are
@@ -117,7 +118,8 @@ class WalRecordWriter {
     QueueId queue;
     Position first = 0;
     Position last = 0;
-    PositionRange keys = {};  // covers the deduplication keys that they add or forget; `first` is 0 if there are none
+    // Covers the positions of the deduplication keys that the records add or forget. `first` is 0 if there are none.
+    PositionRange keys = {};
   };
 
   // A run of messages of one queue that bypass the WAL and are written directly to the store.
@@ -133,7 +135,7 @@ class WalRecordWriter {
   static constexpr std::size_t kNeverDirect = std::numeric_limits<std::size_t>::max();
 
   explicit WalRecordWriter(LargeMessages large_messages = LargeMessages::copied) : large_messages_(large_messages) {}
-  // From now on, large bodies of at least this size are spliced into the records instead of copied.
+  // From now on, the records reference (splice) large bodies of at least this size instead of copying them.
   void splice_bodies_from(std::size_t bytes) { spliced_bytes_min_ = bytes; }
 
   // Forgets the large messages written so far, so that later records do not refer back to earlier batches.
@@ -175,8 +177,8 @@ class WalRecordWriter {
   std::uint64_t enqueue_count() const { return enqueue_count_; }
   // The `version` records since the last begin(), in order.
   const std::vector<std::pair<QueueId, ReplicaState>>& versions() const { return versions_; }
-  // Whether the current batch must be fsynced before the store erases more messages: it contains the replacement of a
-  // chunk, or forgets the deduplication keys of such messages.
+  // Whether the current batch must be fsynced before the store erases more messages. This is the case if the batch
+  // replaces a chunk, or forgets deduplication keys.
   bool must_precede_store() const { return must_precede_store_; }
   // Makes enqueue_backlog() bypass the WAL once it has been given this many consecutive bytes for the same queue.
   void set_direct_after(std::size_t bytes) { direct_after_bytes_ = bytes; }
@@ -212,8 +214,8 @@ class WalRecordWriter {
   // Writes all arrival time marks of a queue, relative to `origin_s` (see ArrivalTimes::encode()).
   void arrivals(QueueId queue, const ArrivalTimes& times, WallSeconds origin_s = 0);
   void arrival(QueueId queue, ArrivalTimes::Mark mark);
-  // Writes deduplication keys; see encode_keys(). Requires: there is at least one, and this batch or an earlier one has
-  // the records of their messages.
+  // Writes deduplication keys; see encode_keys(). Requires: `keys` is not empty, and this batch or an earlier batch
+  // contains the records of their messages.
   void keys(QueueId queue, std::span<const DeduplicationKey> keys, const Now& clock);
   void keys_forgotten(QueueId queue, PositionRange range);
   void keys_expired(QueueId queue, Position last);
@@ -224,7 +226,7 @@ class WalRecordWriter {
   // The last message in this batch that uses a given large body. Later records can refer to it instead of copying the
   // body.
   struct LargeMessage {
-    MessageRef message;      // prevents the body's address from being reused
+    MessageRef message;      // the message; this reference prevents its body's address from being reused
     std::size_t offset = 0;  // offset of the encoded message in out_; 0: the message bypassed the WAL
   };
 
@@ -243,7 +245,7 @@ class WalRecordWriter {
   std::size_t spliced_bytes_min_ = std::numeric_limits<std::size_t>::max();
   std::size_t begin_ = 0;
   std::uint64_t lsn_ = 0;
-  WrittenMessages written_;  // used only with LargeMessages::shared
+  WrittenMessages written_;  // large messages that later batches may refer to; only for LargeMessages::shared
   QueueId queue_;
   Position next_position_ = 0;
   std::vector<TouchedQueue> touched_;
@@ -252,7 +254,7 @@ class WalRecordWriter {
   // Large bodies in this batch that other queues may enqueue too, keyed by Message::body_address().
   FlatMap<std::uintptr_t, LargeMessage> shared_large_;
   std::vector<ReferredMessage> referred_;
-  ByteBuffer encoded_keys_;  // reused by keys()
+  ByteBuffer encoded_keys_;  // scratch buffer for keys()
   std::vector<DirectRun> direct_runs_;
   std::vector<std::pair<QueueId, ReplicaState>> versions_;
   std::uint64_t enqueue_count_ = 0;
@@ -287,16 +289,16 @@ class RecordedMessage {
 struct WalRecord {
   RecordTag tag = RecordTag::queue;
   QueueId queue;
-  // Enqueue: the message's position; removed, chunk_dropped, keys_forgotten: the start of the range; delivered,
-  // keys_expired: the last position concerned.
+  // The position that the record concerns: the message's position for an enqueue; the start of the range for removed,
+  // chunk_dropped and keys_forgotten; and the last affected position for delivered and keys_expired.
   Position first = 0;
   Position last = 0;
-  std::uint32_t count = 0;  // set in delivery_count records
+  std::uint32_t count = 0;  // the delivery count, in a delivery_count record
   Priority priority = 0;
   WallMs deadline = kNever;
   ClockReading clock;
-  ReplicaState replica;           // set in version records
-  RecordedMessage message;        // valid if has_message()
+  ReplicaState replica;           // the replica's state, in a version record
+  RecordedMessage message;        // the enqueued message; valid if has_message()
   bool is_earlier_found = false;  // for enqueue_earlier: whether EarlierMessages::find() found the message
   bool erased = false;
   std::string_view key;
@@ -339,7 +341,7 @@ class WalRecordReader {
   VarintReader reader_;
   std::span<const ReferredMessage> referred_;  // the messages referenced by records that are not read yet
   std::uint64_t lsn_ = 0;
-  EarlierMessages* earlier_ = nullptr;  // null: references to earlier batches are not resolved
+  EarlierMessages* earlier_ = nullptr;  // resolves references to earlier batches; if null, they stay unresolved
   WalRecord record_;
   Position next_position_ = 0;
   bool ok_ = true;
