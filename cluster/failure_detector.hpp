@@ -69,12 +69,13 @@ using DetectorInput =
 // ---- effects ----
 
 struct DetectorEffects {
-  std::vector<NodeId> heartbeats;  // send `report` to these nodes
+  std::vector<NodeId> heartbeats;  // the nodes that must be sent a heartbeat now, with `report`
   // The nodes that this node cannot reach, to be sent to all peers. Set with every heartbeat and when the list changes.
   std::optional<std::vector<NodeId>> report;
   std::vector<NodeId> became_unreachable;
   std::vector<NodeId> became_reachable;
-  // Changes that a majority of observers reports and the controller has not committed. Repeated with every heartbeat.
+  // The changes of node liveness that a majority of observers reports and the controller has not committed. Repeated
+  // with every heartbeat.
   std::vector<NodeLiveness> proposals;
   Instant wake_at = kNever;
 };
@@ -131,17 +132,18 @@ class FailureDetector {
   void propose();
   bool has_recent_report(const Peer& peer) const;
   bool is_unresponsive(const Peer& peer) const;
-  std::size_t majority() const { return (peers_.size() + 1) / 2 + 1; }  // of all members, this node included
+  // The number of nodes that form a majority of all members, this node included.
+  std::size_t majority() const { return (peers_.size() + 1) / 2 + 1; }
   std::vector<NodeId> own_report() const;
 
   const NodeId self_;
   const DetectorSettings settings_;
-  std::map<NodeId, Peer> peers_;  // without this node
+  std::map<NodeId, Peer> peers_;  // the state of every member except this node
   std::map<NodeId, bool> committed_down_;
   Instant next_heartbeat_at_;
   Instant last_step_at_;
   Instant now_;
-  DetectorEffects* effects_ = nullptr;  // only during step()
+  DetectorEffects* effects_ = nullptr;  // the effects of the running step(); null outside of step()
 };
 
 }  // namespace warren::cluster

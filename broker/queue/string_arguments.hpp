@@ -6,9 +6,9 @@
 
 namespace warren::broker {
 
-// Converts such string arguments of a declaration or basic.consume to integers and booleans. Leaves a string that is
-// neither for the usual checks to refuse. `stored`: the arguments of the existing queue, or null. A string that is
-// stored there is not converted, so that the declaration remains equivalent.
+// Converts the string arguments of a declaration or basic.consume to integers and booleans, where RabbitMQ accepts such
+// strings. Other strings are left for the usual checks to refuse. `stored` is the existing queue's arguments, or null.
+// A string that is stored there is not converted, so that the declaration remains equivalent.
 void convert_string_arguments(amqp::Table& arguments, const amqp::Table* stored = nullptr);
 
 }  // namespace warren::broker

@@ -16,8 +16,8 @@ void reply_undeliverable(QueueEvent& event, SessionRef receiver, std::vector<Add
 void reply_undeliverable(QueueRef queue, QueueCommand& command, std::vector<AddressedEvent>& session_events);
 
 // Nacks a publish whose queue is unavailable, or records the loss if the publisher does not use confirms. Returns false
-// for a publish that the resender has numbered: it is only marked as refused, and the caller must still pass it to the
-// queue, which has to see every sequence number.
+// for a publish with a producer's sequence number. That publish is only marked as refused, and the caller must still
+// pass it to the queue, which has to see every sequence number.
 bool refuse_publish(QueueId queue, Enqueue& publish, std::vector<AddressedEvent>& session_events,
                     RemovalRecorder& removals);
 

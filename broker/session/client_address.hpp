@@ -20,7 +20,7 @@ struct ClientCertificate {
   std::string validity;  // "2026-01-01T00:00:00Z - 2027-01-01T00:00:00Z"
 };
 
-// The TLS connection of a client, with RabbitMQ's names.
+// The parameters of a client's TLS connection, named as RabbitMQ reports them.
 struct ClientTls {
   std::string protocol;      // "tlsv1.3"
   std::string key_exchange;  // "ecdhe_rsa"; "any" since TLS 1.3
@@ -40,24 +40,28 @@ enum class LinkRole : std::uint8_t {
 // Bits in the reserved field of a migration's basic.publish.
 inline constexpr std::uint16_t kRedeliveredTicket = 1;  // the message is flagged as redelivered
 inline constexpr std::uint16_t kDeadLetterTicket = 2;   // Warren has written its x-death header
-// A link with this client property acts for a user who is not an administrator. So it does not count as local.
+// The client property with which a shovel or federation link says that it acts for a user who is not an administrator.
+// Such a link does not count as a local connection.
 inline constexpr std::string_view kRelayedProperty = "x-relayed";
 
 struct ClientAddress {
   std::string name;  // "127.0.0.1:41234 -> 127.0.0.1:5672"
   bool loopback = false;
-  std::string address;                        // the client's, without the port
-  std::shared_ptr<const ClientTls> tls = {};  // null: the connection is in plain text
+  std::string address;                        // the client's IP address, without the port
+  std::shared_ptr<const ClientTls> tls = {};  // the TLS parameters; null if the connection is in plain text
   bool internal = false;                      // the connection comes from this process, for one operation
   NodeId queue_owner = {};  // owner of the queues that an internal connection declares; none: use their locator
   LinkRole link = LinkRole::none;
-  // For an internal connection or a link: the user who was authenticated elsewhere. The credentials that the connection
-  // sends are ignored.
+  // The already authenticated user of an internal connection or a link. The credentials that such a connection sends
+  // are ignored.
   access::PrincipalPtr user = {};
-  bool is_health_check = false;  // only for an internal connection
-  bool is_relayed = false;       // see access::Credentials, and kRelayedProperty
+  bool is_health_check = false;  // this internal connection runs a health check
+  // The connection acts for someone who may be anywhere, such as a proxy's client or the author of a shovel. It never
+  // counts as local.
+  bool is_relayed = false;
 
-  // False for a migration, which must not use up the connection limits of the clients that it serves.
+  // Whether the connection counts towards connection limits. A migration does not, so that it cannot use up the limits
+  // of the clients that it serves.
   bool counts_towards_limits() const { return link != LinkRole::migration; }
 };
 

@@ -27,7 +27,7 @@ class ClientCounts {
  public:
   MessageSizes sizes;
 
-  // Must be called at the start of a step. `interval`: 0 if no history is kept.
+  // Sets the current statistics interval, which is 0 if no history is kept. Must be called at the start of a step.
   void begin_step(StatsInterval interval, std::size_t sessions) {
     if (interval == interval_) return;
     interval_ = interval;
@@ -36,7 +36,7 @@ class ClientCounts {
   StatsInterval interval() const { return interval_; }
   // The history retention for the counters of channels and connections.
   const Retention& retention() const { return retention_; }
-  // The history retention for the counters of exchanges, of which one connection can use any number.
+  // The history retention for the counters of exchanges. It depends on the number of exchanges, not of connections.
   Retention exchange_retention() const { return object_retention(exchanges_.size()); }
   void drop_exchange_histories() {
     exchanges_.for_each([](ExchangeId, const auto& counts) { counts->drop_history(); });
@@ -48,7 +48,7 @@ class ClientCounts {
   }
   void add(const SocketCounts& more, VhostTraffic* vhost);
 
-  // The counters of a vhost. Those of a deleted vhost stay valid while they are referenced.
+  // Returns the counters of a vhost. If the vhost is deleted, they stay valid while they are referenced.
   std::shared_ptr<VhostTraffic> vhost(VhostId id, const Catalog& catalog);
   // The counters of an exchange, valid until a command deletes it. `publish` counts the messages from publishers, and
   // `routed` the copies sent to queues.
@@ -64,7 +64,7 @@ class ClientCounts {
   // Returns the vhost's counters, or null if it has had no traffic.
   const VhostTraffic* find(VhostId id) const;
   const Tracked<MessageCounts>* find(ExchangeId id) const;
-  // Calls visit(id, counts) for each exchange with traffic, also for some deleted ones.
+  // Calls visit(id, counts) for each exchange with traffic. Some of these exchanges may already be deleted.
   template <class Visit>
   void for_each_exchange(const Visit& visit) const {
     exchanges_.for_each([&](ExchangeId id, const auto& counts) { visit(id, std::as_const(*counts)); });
@@ -79,7 +79,7 @@ class ClientCounts {
   Tracked<SocketCounts> sockets_;
   FlatMap<VhostId, std::shared_ptr<VhostTraffic>> vhosts_;
   FlatMap<ExchangeId, std::unique_ptr<Tracked<MessageCounts>>> exchanges_;
-  MessageCounts deleted_;  // messages of deleted vhosts
+  MessageCounts deleted_;  // the message totals of deleted vhosts
   // The map sizes at which the entries of deleted objects are next removed.
   std::size_t vhosts_cleanup_ = kFirstCleanup;
   std::size_t exchanges_cleanup_ = kFirstCleanup;

@@ -21,7 +21,7 @@ struct ClientTotal {
   std::string user = {};
   std::uint32_t channels = 0;
 
-  // Counts are sorted by this key.
+  // The key by which ClientTotals are sorted.
   auto key() const { return std::tuple<VhostId, std::string_view>(vhost, user); }
   friend bool operator==(const ClientTotal&, const ClientTotal&) = default;
   template <class Self, class Visitor>
@@ -34,8 +34,8 @@ struct ClientTotal {
 };
 using ClientTotals = std::vector<ClientTotal>;  // one entry per key
 
-// Counts the shard's own clients. The counts of other shards are set from outside, for the vhosts, users and nodes that
-// have a limit.
+// Counts the connections and channels of one shard's clients. set_remote() supplies the other shards' counts, for the
+// vhosts, users and nodes that have a limit.
 class ConnectionCounts {
  public:
   struct Total {
@@ -43,23 +43,23 @@ class ConnectionCounts {
     std::uint32_t channels = 0;
   };
 
-  // Memory that clients can make the node hold without publishing, so that no alarm stops its growth.
+  // The kinds of memory that clients can make the node hold without publishing, so that no alarm stops their growth.
   enum class Held : std::uint8_t { unacked, output };
   // How much of one kind of memory the connections of one vhost hold.
   struct Holding {
     std::size_t bytes = 0;
-    std::size_t connections = 0;  // number of connections that hold any
+    std::size_t connections = 0;  // the number of connections that hold some of this memory
   };
 
   // Counts a connection that has opened a vhost. The user is empty for an operator.
   void add(VhostId vhost, std::string_view user);
   // Stops counting a connection. Requires: a previous add() with the same arguments.
   void remove(VhostId vhost, std::string_view user);
-  // Replaces the number of channels of one connection.
+  // Updates the totals when one connection's channel count changes from `before` to `now`.
   void change_channels(std::string_view user, std::size_t before, std::size_t now);
-  // Replaces the memory of the channels and consumers of one connection.
+  // Updates the vhost's total when the memory of one connection's channels and consumers changes.
   void change_channel_bytes(VhostId vhost, std::size_t before, std::size_t now);
-  // Replaces the amount of unacked deliveries or unsent output that one connection holds.
+  // Updates the vhost's total when the memory of one connection's unacked deliveries or unsent output changes.
   void change_holding(VhostId vhost, Held kind, std::size_t before, std::size_t now);
   void set_remote(const ClientTotals& counts);
 
@@ -70,7 +70,7 @@ class ConnectionCounts {
   Total local_node() const { return local_.node; }
   std::size_t local_channel_bytes(VhostId vhost) const;
   Holding local_holding(VhostId vhost, Held kind) const;
-  // The totals over all nodes. node() returns the total over all shards of this node.
+  // vhost() and user() return cluster-wide totals; node() returns the total over all shards of this node.
   Total vhost(VhostId vhost) const { return sum(of(local_.vhosts, vhost), of(remote_.vhosts, vhost)); }
   Total user(std::string_view user) const { return sum(local_user(user), of(remote_.users, user)); }
   Total node() const { return sum(local_.node, remote_.node); }
@@ -96,8 +96,10 @@ class ConnectionCounts {
 
   Counts local_;
   Counts remote_;
-  std::map<VhostId, std::size_t> channel_bytes_;          // on this shard; never zero
-  std::map<std::pair<VhostId, Held>, Holding> holdings_;  // on this shard; no empty entries
+  // Each vhost's channel and consumer memory on this shard; no entry is zero.
+  std::map<VhostId, std::size_t> channel_bytes_;
+  // Each vhost's memory in unacked deliveries and unsent output on this shard. No entry is empty.
+  std::map<std::pair<VhostId, Held>, Holding> holdings_;
   bool changed_ = false;
 };
 

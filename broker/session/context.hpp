@@ -32,7 +32,7 @@
 
 namespace warren::broker::session {
 
-// An event for the event exchange; see client_events.hpp.
+// An event to publish to the exchange amq.rabbitmq.event (client_events.hpp).
 struct ClientEvent {
   std::string_view key;  // the routing key; a string literal
   amqp::Table headers;
@@ -42,7 +42,7 @@ struct ClientEvent {
 enum Alarm : std::uint8_t {
   kNoAlarm = 0,
   kMemoryAlarm = 1,
-  kDiskAlarm = 2,  // little space is left
+  kDiskAlarm = 2,  // free disk space is low
   kDescriptorAlarm = 4,
   kDiskFailureAlarm = 8,  // writes fail or hang; blocks only the publishers that need this disk
 };
@@ -58,33 +58,36 @@ struct SessionContext {
   SecureRng secrets;  // for generated names and direct reply-to addresses
   const Now& now;
   std::uint8_t alarms = kNoAlarm;  // active alarms that block publishers, a set of Alarm
-  bool publishers_paused = false;  // storage is behind: each connection is read only up to its next publish
+  bool publishers_paused = false;  // storage is lagging, so each connection is read only up to its next publish
 
   std::vector<AddressedCommand>& queue_commands;
   std::vector<CatalogProposal>& proposals;
   std::vector<SessionMessage>& session_messages;
   std::vector<HistoryMessage>& history;
   LogLines& log;
-  ShardIndex shards = 1;                         // number of shards between which sessions may move
-  std::optional<Revision> shared_revision = {};  // applied on every shard; none if the node has one shard
-  ConnectionCounts* connections = nullptr;       // null: connections are not counted
-  access::LoginThrottle* logins = nullptr;       // null: failed logins are not limited
-  WorkBudget work = {};  // this step's budget; once it is spent, sessions with more work take turns
-  Ring<UnfinishedCommit> unfinished_commits = {};  // the shard continues them in later steps
-  Ring<EndedConsumers> ended_consumers = {};       // the shard frees them in later steps
-  ProvisionalRoutes provisional = {};              // the shard routes them again
+  ShardIndex shards = 1;  // number of shards between which sessions may move
+  // The catalog revision that every shard has applied; nullopt if the node has one shard.
+  std::optional<Revision> shared_revision = {};
+  // The shard's connection and channel counts; null if connections are not counted.
+  ConnectionCounts* connections = nullptr;
+  access::LoginThrottle* logins = nullptr;  // slows down repeated failed logins; null if they are not limited
+  WorkBudget work = {};  // the work that this step may do; once it is spent, sessions with more work take turns
+  Ring<UnfinishedCommit> unfinished_commits = {};  // transaction work that the shard continues in later steps
+  Ring<EndedConsumers> ended_consumers = {};       // consumers of closed channels, which the shard frees in later steps
+  ProvisionalRoutes provisional = {};  // publishes routed with possibly stale definitions, which the shard routes again
   std::vector<SessionRequest> backend_requests = {};
   std::vector<ClientEvent> events = {};
   ClientCounts counts = {};  // traffic counters of all sessions of the shard
-  // The last client's, shared because most clients send equal ones.
+  // The encoded client properties of the latest connection. Connections with equal properties share this string.
   std::shared_ptr<const std::string> client_properties = {};
-  access::PrincipalPtr last_local_user = {};  // cached, so that the connections of a user share one
-  bool has_served_user = false;               // see MethodContext::note_use(); the shard clears it
+  // The last authenticated local user, cached so that its connections share one object.
+  access::PrincipalPtr last_local_user = {};
+  bool has_served_user = false;  // set by MethodContext::note_use() when a user was served; the shard clears it
 
   // Buffers for one call, kept here to reuse their memory.
   ByteBuffer properties = {};                         // a message's properties, if the broker changes them
   RouteTargets route_targets = {};                    // targets of a publish whose route is not cached
-  std::vector<ConfirmFrame> confirm_frames = {};      // confirms of one channel
+  std::vector<ConfirmFrame> confirm_frames = {};      // the confirms that one channel is about to send
   std::vector<ChannelNumber> flushing_channels = {};  // channels that a session flushes at the end of its step
 };
 

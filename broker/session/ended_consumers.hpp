@@ -8,8 +8,8 @@
 
 namespace warren::broker::session {
 
-// Consumers that wait to be freed; their queues were already sent the cancellations. Invariant: `tags` names the
-// elements of `consumers`, except subscriptions to hidden partitions.
+// Consumers that wait to be freed; their queues were already sent the cancellations. Invariant: `tags` lists every
+// element of `consumers`, except subscriptions to partitions other than partition 0.
 struct EndedConsumers {
   decltype(Channel::consumers) consumers;
   decltype(Channel::consumer_tags) tags;

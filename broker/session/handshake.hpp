@@ -20,14 +20,16 @@ class Handshake {
  public:
   enum class Progress : std::uint8_t {
     waiting,  // waiting for the client's next method
-    delayed,  // call on_delay_over() after LoginThrottle::kDelay_ms
+    delayed,  // the login is delayed; call on_delay_over() after LoginThrottle::kDelay_ms
     tuned,    // the limits are negotiated
     opened,   // the client may use the vhost
-    refused,  // input is ignored, and the socket is closed after a delay that slows down password guessing
+    // The client is refused. Its input is ignored, and the socket is closed after a delay that slows down password
+    // guessing.
+    refused,
   };
   struct Result {
     Progress progress = Progress::waiting;
-    std::optional<amqp::ProtocolError> error = {};  // for connection.close
+    std::optional<amqp::ProtocolError> error = {};  // the error to send in connection.close, if any
   };
 
   // Starts the handshake after the client has sent a valid protocol header.
@@ -48,10 +50,10 @@ class Handshake {
   enum class Stage : std::uint8_t {
     starting,          // connection.start was sent
     securing,          // connection.secure was sent
-    logging_in,        // the credentials are complete
+    logging_in,        // the credentials are complete, and are being checked
     tuning,            // connection.tune was sent
     opening,           // connection.tune-ok was received
-    asking_for_vhost,  // the session's last request asks whether the user may open `vhost_`
+    asking_for_vhost,  // the user's backend was asked whether the user may open `vhost_`
   };
 
   Result on_start_ok(const amqp::ConnectionStartOk& method, SessionState& session, SessionContext& context);
@@ -65,8 +67,8 @@ class Handshake {
   Result open_vhost(std::string_view name, access::Verdict answer, SessionState& session, SessionContext& context);
 
   Stage stage_ = Stage::starting;
-  std::unique_ptr<SessionLogin> login_;  // while securing or logging_in
-  std::unique_ptr<std::string> vhost_;   // while asking_for_vhost
+  std::unique_ptr<SessionLogin> login_;  // the login in progress, in the stages `securing` and `logging_in`
+  std::unique_ptr<std::string> vhost_;   // the name of the requested vhost, in the stage `asking_for_vhost`
 };
 
 }  // namespace warren::broker::session

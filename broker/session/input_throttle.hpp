@@ -32,8 +32,8 @@ class InputThrottle {
     return state == ConnectionState::running && frame.channel != 0 && frame.is(amqp::FrameType::method) &&
            frame.payload.size() >= amqp::kMethodHeadBytes && amqp::method_id(frame.payload) == amqp::BasicPublish::id;
   }
-  // Whether the next frame must wait, whatever it is. A connection that is closing waits only for its output, so that
-  // it receives the end of the close.
+  // Whether input must pause before the next frame of any type. A closing connection pauses only for its unsent output,
+  // so that it can still receive the rest of the close handshake.
   bool must_pause(ConnectionState state, const SessionState& session, const SessionContext& context) const {
     if (has_long_output(session) && is_at_output_limit(session, context)) [[unlikely]]
       return true;
@@ -64,7 +64,8 @@ class InputThrottle {
     is_wait_reported_ &= on;
     if (on && state == ConnectionState::running) is_paused_ = true;
   }
-  // Sends connection.blocked because the window has been full for a while. `reason` must fit into a short string.
+  // Sends connection.blocked because the flow-control window has been full for a while. `reason` must fit into a short
+  // string.
   void report_wait(std::string_view reason, ConnectionState state, SessionState& session) {
     if (state != ConnectionState::running) return;
     is_wait_reported_ = true;
@@ -110,15 +111,18 @@ class InputThrottle {
       session.send(0, amqp::ConnectionBlocked{.reason = alarm_reason_});
   }
 
-  std::string_view alarm_reason_;  // a literal; empty if no alarm blocks the connection
-  std::string wait_reason_;        // from the last report_wait()
+  // The connection.blocked reason for an alarm, a literal; empty if no alarm blocks the connection.
+  std::string_view alarm_reason_;
+  std::string wait_reason_;  // the connection.blocked reason from the last report_wait()
   bool is_paused_ = false;
   bool holds_publish_ = false;  // the unprocessed input begins with a publish; only while is_paused_
   bool holds_bodies_ = false;
   bool is_window_full_ = false;
   bool has_hung_up_ = false;
-  bool is_wait_reported_ = false;  // only while is_window_full_
-  bool is_blocked_ = false;  // from the first publish during an alarm, or report_wait(), until both causes have ended
+  bool is_wait_reported_ = false;  // report_wait() was called, and the flow-control window is still full
+  // Whether the connection is blocked. Set by the first publish during an alarm or by report_wait(), and cleared when
+  // both causes have ended.
+  bool is_blocked_ = false;
 };
 
 }  // namespace warren::broker::session

@@ -12,7 +12,7 @@
 
 namespace warren::broker::session {
 
-// A part of a message body, which is sent between two parts of the copied bytes.
+// A reference to part of a message body, which is sent at a given offset within Output's copied bytes.
 struct BodySlice {
   std::size_t offset = 0;  // the slice is sent before the copied byte at this offset
   MessageRef message;

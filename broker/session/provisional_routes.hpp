@@ -27,22 +27,24 @@ struct SessionContext;
 
 struct ProvisionalRoute {
   MessageRef message;
-  std::vector<std::string> extra_keys;  // CC and BCC
+  std::vector<std::string> extra_keys;  // the routing keys from the CC and BCC headers
   // Identifies the vhost by both id and name: a vhost may be recreated, and another generation may have given its id to
   // a different one.
   VhostId vhost_id;
   std::string vhost;
   SessionRef publisher;
   ChannelRef channel;
-  std::vector<QueueId> reached = {};     // ascending; for a partitioned queue, its whole_id()
-  std::vector<ExchangeId> choices = {};  // see RoutingExtras
+  // The queues that have received the message, in ascending order. A partitioned queue is listed by its whole_id().
+  std::vector<QueueId> reached = {};
+  // The exchanges that have chosen one binding for the message, and must not choose again.
+  std::vector<ExchangeId> choices = {};
   CatalogVersion routed_in = {};
   std::uint64_t sequence = 0;  // sequence number of the withheld confirm; zero if there is none
   bool is_mandatory = false;
-  bool needs_wal = false;  // see Enqueue
+  bool needs_wal = false;  // the message must not bypass the WAL, because an ack in its transaction depends on it
   std::size_t counted_bytes = 0;
 
-  // Adds the queues to `reached`, and returns those that were not there.
+  // Adds the queues to `reached`, and returns those that were not yet listed.
   std::vector<QueueRef> reach(std::span<const QueueRef> queues, const Catalog& catalog);
 };
 
@@ -50,24 +52,24 @@ struct ProvisionalRoute {
 struct Rerouted {
   const ProvisionalRoute& route;
   const RouteTargets& added;  // the queues that have not received the message yet
-  bool was_unplaced = false;  // the message was in no queue before
+  bool was_unplaced = false;  // the message had reached no queue before this routing
   bool is_final = false;
 };
 
-// Whether a confirm for a message that has reached a queue must wait for its final route. It need not while no disc
-// node is reachable, or the missing nodes seem to have ended, because then the definitions have probably not changed.
+// Whether the confirm for a message that has reached a queue must wait until its route is final. False while no disc
+// node is reachable or the missing nodes seem to have ended, because the definitions have then probably not changed.
 inline bool withholds_confirms(const ClusterState& cluster_state) {
   return cluster_state.has_disc_node && !cluster_state.is_majority_lost;
 }
 
-// Sends the message to the added queues. Sequence 0: no confirm is requested.
+// Sends the message to the queues in `rerouted.added`. `sequence` is the confirm sequence number, or 0 for no confirm.
 void enqueue_added(const Rerouted& rerouted, std::uint64_t sequence, SessionContext& context);
 
 class ProvisionalRoutes {
  public:
-  // Whether another publish can be kept. Publishes with and without a withheld confirm may each use `bytes_max`.
-  // Without room, the first kind waits, and the second is routed only once. Messages that are already in a queue leave
-  // half of that room to those that are in none.
+  // Whether there is room to keep another publish for rerouting. Publishes whose confirm is withheld may use
+  // `bytes_max`, and must wait if it is used up. The other publishes may use another `bytes_max`, and are routed only
+  // once if it is used up. They get only half of that limit unless they have reached no queue (`is_unplaced`).
   bool has_room(bool is_withheld, bool is_unplaced, std::size_t bytes_max) const {
     return is_withheld ? withheld_bytes_ < bytes_max : other_bytes_ < (is_unplaced ? bytes_max : bytes_max / 2);
   }
@@ -76,27 +78,28 @@ class ProvisionalRoutes {
 
   // Whether next() has work to do.
   bool is_due(const SessionContext& context) const { return !routes_.empty() && has_work(context); }
-  // Routes the oldest message that is due. Returns nothing if the budget is spent first, or if the message needs no
-  // action. The result is valid until the next call. Requires: is_due().
+  // Routes the oldest message that is due for rerouting. Returns nothing if the work budget is spent first, or if the
+  // message needs no action. The result is valid until the next call. Requires: is_due().
   std::optional<Rerouted> next(SessionContext& context);
-  // Frees the message of the last result, which becomes invalid.
+  // Frees the message of the last result of next(), which invalidates that result.
   void release_settled() { settled_ = {}; }
 
  private:
   // The search for one route, which may take several steps.
   struct Search {
     const ProvisionalRoute* route = nullptr;
-    ExchangeId exchange;  // none if the exchange was deleted
+    ExchangeId exchange;  // the exchange to which the message was published; none if it was deleted
     amqp::PropertiesView properties;
-    std::unique_ptr<RouteWalk> walk;  // null unless the search is interrupted
+    std::unique_ptr<RouteWalk> walk;  // the router's saved progress; null unless the search is interrupted
   };
 
   bool has_work(const SessionContext& context) const;
   void count_routed(const ProvisionalRoute& route, bool is_final, SessionContext& context) const;
-  // Returns nothing if the budget is spent first.
+  // Routes the message with the current catalog, and returns its queues. Returns nothing if the work budget is spent
+  // first; with `may_resume`, an interrupted search continues.
   std::optional<std::span<const QueueRef>> search(ProvisionalRoute& route, bool may_resume, SessionContext& context);
 
-  std::deque<ProvisionalRoute> routes_;  // in the order of their publishes
+  std::deque<ProvisionalRoute> routes_;  // the messages that may need rerouting, in publish order
   std::size_t checked_ = 0;              // number of routes checked against the catalog of `version_`
   CatalogVersion version_;
   bool is_settling_ = false;  // the last call of next() was for a final route

@@ -23,7 +23,7 @@
 
 namespace warren::broker::session {
 
-// The driver passes the socket's input and carries out the requests of the session: it sends output(), reads while
+// The state machine of one client connection. The driver passes it the socket's input, sends output(), reads while
 // wants_reading(), and closes the socket when wants_close() and the output is sent. Each step ends with end_step().
 class Session {
  public:
@@ -47,8 +47,9 @@ class Session {
   // without waiting for credit, and then gets on_disconnect(). If an alarm blocks that input and the session has
   // unacked deliveries, it drops the input and aborts.
   void on_hang_up(SessionContext& context);
-  // Sends a heartbeat, unless there is other output. If the client's process has ended, its host answers with a reset;
-  // its end of stream may be stuck behind input that the socket cannot take. The reset destroys that input.
+  // Checks whether the client is still there by sending a heartbeat, unless other output is pending. If the client's
+  // process has ended, its host answers with a TCP reset, which discards the unread input. The end of stream may never
+  // arrive, because it can be stuck behind input that the socket cannot take.
   void probe_client();
   // Frees the buffers, cached routes and statistics histories that the session can work without.
   void drop_caches();
@@ -67,30 +68,30 @@ class Session {
   void apply_new_rights(SessionContext& context);
   // Runs the timers. Call it when next_deadline() has passed.
   void tick(SessionContext& context);
-  // Call when alarms or the state of storage may have changed.
+  // Pauses or resumes reading the socket. Call it when alarms or the state of storage may have changed.
   void update_reading(SessionContext& context);
-  // Pauses input while `on`, because this connection's messages fill the window to another shard or node. Call
-  // update_reading() afterwards.
+  // Pauses input while `on`, because this connection's messages fill the flow-control window to another shard or node.
+  // Call update_reading() afterwards.
   void pause_input(bool on) { throttle_.set_window_full(on, state_); }
   // Sends connection.blocked with this reason, a short string. The connection stays blocked until pause_input(false).
   void report_wait(std::string_view reason) { throttle_.report_wait(reason, state_, session_); }
   // Blocks the connection as an alarm would while `on`, because it has published to a queue whose disk has failed. Call
   // update_reading() afterwards.
   void wait_for_disk(bool on) { session_.waits_for_disk = on; }
-  // Pauses input while `on`, because incomplete_bytes() must not grow. end_step() must follow.
+  // Pauses input while `on`, so that partly received messages take no more memory. end_step() must follow.
   void hold_bodies(bool on) { throttle_.hold_bodies(on); }
-  // Continues work that exceeded the budget. Call at most once per step, while wants_turn().
+  // Continues work that exceeded an earlier step's work budget. Call it at most once per step, while wants_turn().
   void take_turn(SessionContext& context);
   // Processes no further input until the next turn.
   void yield() { wants_turn_ = true; }
-  // Closes the connection with the reason.
+  // Closes the connection on the broker's initiative, and tells the client `reason`.
   void force_close(std::string_view reason, SessionContext& context,
                    amqp::ReplyCode code = amqp::ReplyCode::connection_forced);
   // Ends the connection at once, and drops its output.
   void abort() { wants_close_ = wants_abort_ = true; }
   // Called when the session has moved to this shard. It resumes its input at the end of the step.
   void on_moved(ShardIndex shard, SessionContext& context) { enter_shard(shard, session_, context); }
-  // Removes the session from the counts of the shard that it leaves.
+  // Removes the session's held memory from the counts of the shard that it leaves.
   void uncount(ConnectionCounts& counts) { uncount_held_memory(session_, counts); }
   // Sends confirms and window updates. Call after each batch of inputs.
   void end_step(SessionContext& context);
@@ -115,10 +116,10 @@ class Session {
   std::size_t channels() const { return channels_.size(); }
   bool running() const { return state_ == State::running; }
   bool has_login() const { return session_.rights.user() != nullptr; }
-  // Whether force_close() waits only for the methods that the client has already sent.
+  // Whether force_close() was called, and still waits for the methods that the client has already sent.
   bool is_forced_to_close() const { return forced_close_ != nullptr; }
   bool is_finishing_methods() const { return state_ == State::finishing_methods && !wants_close_; }
-  // Memory of the messages that the client has begun and may still complete. Those of operators do not count.
+  // The memory of the client's partly received messages; 0 for an internal connection or one that is not running.
   std::size_t incomplete_bytes() const {
     return running() && !session_.client.internal ? channels_.incomplete_bytes() : 0;
   }
@@ -131,8 +132,8 @@ class Session {
   }
   // An estimate of the memory that closing this connection would free. Visits all channels.
   std::uint64_t held_bytes() const;
-  // Whether other clients may be waiting for this one: it has unacked deliveries, consumers or exclusive queues. Visits
-  // all channels.
+  // Whether this connection has unacked deliveries, consumers or exclusive queues, for which other clients may be
+  // waiting. Visits all channels.
   bool holds_resources() const;
   bool has_unacked_deliveries() const { return session_.unacked != 0; }
   // Whether the connection's publishes are blocked, for example by an alarm.
@@ -164,7 +165,7 @@ class Session {
 
   // Repeats the methods that may be waiting for an unresponsive partition.
   void poll_partitions(SessionContext& context);
-  // Runs the channel's method again if it is in ChannelWait::cluster.
+  // Runs the channel's method again if it waits for a change in the cluster (ChannelWait::cluster).
   void end_cluster_wait(Channel& channel, SessionContext& context);
 
   void process(std::string_view bytes, SessionContext& context);
@@ -199,7 +200,7 @@ class Session {
   void close_when_idle(SessionContext& context);
   void continue_forced_close(SessionContext& context);
   void close_now(std::string_view reason, SessionContext& context, amqp::ReplyCode code);
-  // Whether a channel is in ChannelWait::cluster.
+  // Whether any channel waits for a change in the cluster (ChannelWait::cluster).
   bool waits_for_cluster() const;
   // Whether a channel has publishes that are in no queue yet; see Channel::unplaced.
   bool has_unplaced() const;
@@ -224,19 +225,20 @@ class Session {
   struct ForcedClose {
     std::string reason;
     amqp::ReplyCode code;
-    bool reads_backlog = false;  // reading had paused, and now continues until the deadline of timers_
+    // Reading had paused, and is resumed to process the client's backlog until the close deadline.
+    bool reads_backlog = false;
   };
 
   SessionState session_;
   State state_ = State::awaiting_header;
   Handshake handshake_;
-  std::unique_ptr<SessionLogin> renewal_;      // null: no connection.update-secret is in progress
-  std::unique_ptr<ForcedClose> forced_close_;  // null: force_close() is not waiting for deferred methods
+  std::unique_ptr<SessionLogin> renewal_;      // the token renewal (connection.update-secret) in progress, or null
+  std::unique_ptr<ForcedClose> forced_close_;  // the force_close() that waits for deferred methods, or null
   SessionTimers timers_;
   amqp::FrameReader reader_;
   ByteBuffer unprocessed_;  // unprocessed input: a part of the protocol header, or bytes received during a pause
   InputThrottle throttle_;
-  bool wants_turn_ = false;  // the budget is spent; take_turn() continues
+  bool wants_turn_ = false;  // the work budget ran out, so take_turn() must continue the work
   bool wants_close_ = false;
   bool wants_abort_ = false;
 

@@ -9,7 +9,8 @@
 
 namespace warren::broker::session {
 
-// Passes the requests of an access::Login to the driver, under ids that are unique within the session.
+// One login attempt of a session. Passes the backend requests of its access::Login to the driver, under ids that are
+// unique within the session.
 class SessionLogin {
  public:
   SessionLogin(access::Credentials credentials, SessionState& session, const SessionContext& context)
@@ -20,7 +21,7 @@ class SessionLogin {
   void start(const SessionState& session, SessionContext& context) {
     step(session, context, [this](const access::Login::Context& around) { login_.start(around); });
   }
-  // Ignores replies to other requests.
+  // Continues the login with a backend's reply. Ignores replies to other requests.
   void on_reply(access::RequestId id, const access::BackendReply& reply, const SessionState& session,
                 SessionContext& context) {
     step(session, context, [&](const access::Login::Context& around) { login_.on_reply(id, reply, around); });

@@ -18,15 +18,15 @@ namespace warren::broker {
 
 // The loss of another node. All messages in transit between it and this node are lost.
 struct NodeLoss {
-  NodeId node;        // none: no node was lost
+  NodeId node;        // the lost node; none if no node was lost
   bool ended = true;  // the node's process has ended; otherwise its queues may still exist
 };
 
-// The controller's reply. The receiver's catalog already contains the change.
+// The controller's reply to a session's proposal. The receiver's catalog already contains the change.
 struct ProposalReply {
   ChannelRef channel;
   std::optional<ClientError> error;
-  bool changed = false;           // false without a refusal: no change was necessary
+  bool changed = false;  // the command changed the catalog; if false without an `error`, no change was necessary
   Revision shared_revision = {};  // every shard of the node has applied this revision
 };
 
@@ -45,7 +45,7 @@ struct DirectReply {
   ChannelRef channel;
   std::uint64_t secret = 0;
   MessageRef message;
-  SessionRef publisher = {};  // paused while the window to the consumer is full; not sent to other nodes
+  SessionRef publisher = {};  // the session to pause while the window to the consumer is full; not sent to other nodes
   VhostId vhost = {};         // the publisher's vhost
 };
 
@@ -63,7 +63,7 @@ struct ReplyConsumerStatus {
   bool alive = false;
 };
 
-// Only nodes of version 0.6.0 send this, to close a connection during their memory alarm. It is ignored.
+// A request to close a connection during the sender's memory alarm. Only version 0.6.0 sends it, and it is ignored.
 struct MemoryHolderNotice {
   std::uint64_t bytes = 0;  // memory that the connection holds on that node
 };
@@ -72,7 +72,7 @@ struct MemoryHolderNotice {
 struct HistoryMessage {
   ExchangeId exchange;
   MessageRef message;
-  SessionRef publisher = {};  // none: not a client
+  SessionRef publisher = {};  // the publishing session; none if the message is not from a client
 };
 
 // ---- changes of other nodes, for every session ----
@@ -86,19 +86,19 @@ struct NodeResolved {
 struct NodeStalled {
   NodeId node;
 };
-// The node will not answer the publishes that former owners of its queues have forwarded to it: it has restarted, or
-// too much time has passed. NodeLoss covers those that were sent to it directly.
+// `node` will not confirm the publishes that former owners of its queues have forwarded to it, because it has restarted
+// or too much time has passed. NodeLoss covers the publishes that were sent to it directly.
 struct ForwardedPublishesLost {
   NodeId node;
 };
-// The former owner of a queue may still be forwarding publishes to `owner`, and later ones will not wait for them any
-// more. They are rejected, so that no confirmed message is out of order.
+// New publishes to `owner` no longer wait for the earlier publishes that `former_owner` may still be forwarding. The
+// earlier publishes are rejected, so that no confirmed message is out of order.
 struct RouteAbandoned {
   NodeId former_owner;
   NodeId owner;
 };
-// Queues have new epochs, and it is unknown what becomes of the unnumbered publishes to their former owners: those are
-// down, or earlier changes may have been missed. OwnersMoved follows.
+// Queues have new epochs, and the fate of the unnumbered (never resent) publishes to their former owners is unknown.
+// Either the former owners are down, or this shard may have missed earlier owner changes. OwnersMoved follows.
 struct MovesMissed {
   std::span<const OwnerChanged> moves;
 };
@@ -106,16 +106,17 @@ struct MovesMissed {
 struct OwnersMoved {
   std::span<const OwnerChanged> moves;  // the moves after which the former owner may forward this shard's publishes
 };
-// Queues may have more partitions, or fewer in use.
+// Partitioned queues may have gained partitions, or retired some.
 struct PartitionsUpdated {};
-// The wait for a replicated queue, for current definitions, for a majority or for a probe may be over.
+// Tells sessions to retry their waiting methods: the wait for a replicated queue, for current definitions, for a
+// majority or for a probe may be over.
 struct WaitsEnded {};
 
 using PeerChange = std::variant<NodeLoss, NodeResolved, NodeStalled, ForwardedPublishesLost, RouteAbandoned,
                                 MovesMissed, OwnersMoved, PartitionsUpdated, WaitsEnded>;
 
 struct SessionMessage {
-  SessionRef to;  // for a DeletionResult, only the node and the shard
+  SessionRef to;  // the receiving session; for a DeletionResult, only the node and the shard are set
   std::variant<ProposalReply, DeletionResult, DirectReply, ReplyConsumerCheck, ReplyConsumerStatus, MemoryHolderNotice>
       content;
 };

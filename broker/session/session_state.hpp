@@ -41,29 +41,32 @@ enum class ConnectionState : std::uint8_t {
   discarding_input,   // input is ignored; the socket is closed at the deadline
 };
 
-// Authorization state of a user with remote permissions. Allocated at the first access.
+// The authorization state of a user whose permissions come from a remote backend. Allocated at the first access check.
 struct RemoteAccess {
   struct OpenQuestion {
     access::Question question;
-    ChannelRef channel;  // the channel that waits; none if the question refreshes a grant
+    ChannelRef channel;  // the channel that waits for the answer; none if the question refreshes a grant
   };
 
   access::RememberedGrants grants;
-  // The unanswered questions: at most one per channel, and one per grant within its retry interval.
+  // The unanswered questions to the backend: at most one per channel, and one per grant within its retry interval.
   std::map<access::RequestId, OpenQuestion> open;
 };
 
 struct SessionState {
   SessionRef self;
   ClientAddress client;
-  std::string provided_name;                             // connection_name of the client properties
-  std::shared_ptr<const std::string> client_properties;  // an amqp::Table without its length; null before start-ok
-  access::Rights rights;                                 // the user's rights in the vhost; changed by set_user()
+  std::string provided_name;  // connection_name of the client properties
+  // The client properties, as an encoded amqp::Table without its length. Null before connection.start-ok.
+  std::shared_ptr<const std::string> client_properties;
+  access::Rights rights;  // the user's rights in the vhost; changed by set_user()
   std::unique_ptr<RemoteAccess> remote_access;
   access::RequestId last_request_id = 0;
   std::string mechanism;  // the SASL mechanism of the login
   bool impersonator = false;
-  bool is_user = true;  // false for links and health checks, whose activity does not decide a split brain
+  // Whether this connection's activity helps to choose the winner of a split brain. False for the broker's own links
+  // and health checks.
+  bool is_user = true;
   bool owns_exclusive_queues = false;
   bool may_move = true;  // the session may move to another shard; see shard_choice.hpp
   VhostId vhost;
@@ -74,37 +77,38 @@ struct SessionState {
   std::uint16_t heartbeat_s = 0;
 
   Output output;
-  std::size_t reply_bytes = 0;   // bytes of direct replies, minus all output sent since
-  std::size_t unsent_bytes = 0;  // taken by the driver and not yet by the socket
+  std::size_t reply_bytes = 0;  // the size of the direct reply-to messages in the output; all sent bytes are subtracted
+  std::size_t unsent_bytes = 0;  // output that the driver has taken, but the socket has not accepted yet
 
   WallMs connected_at_ms = 0;
   Tracked<SocketCounts> sockets;
-  std::shared_ptr<VhostTraffic> vhost_traffic;  // null until the client opens the vhost
+  std::shared_ptr<VhostTraffic> vhost_traffic;  // the vhost's traffic counters; null until the client opens the vhost
 
-  std::optional<ShardIndex> wanted_shard;            // input is paused until the session has moved
-  std::uint32_t channels_opened = 0;                 // serial number of the last channel
-  std::uint32_t consumers_opened = 0;                // last consumer id
+  std::optional<ShardIndex> wanted_shard;  // the shard to which the session must move; input is paused until then
+  std::uint32_t channels_opened = 0;       // serial number of the last channel
+  std::uint32_t consumers_opened = 0;      // last consumer id
   std::uint32_t shortest_ack_limit_ms = UINT32_MAX;  // shortest x-consumer-timeout of any consumer so far
   Instant poll_partitions_at = kNever;               // when methods that wait for a partition run again
   // The number of subscriptions to partitions: one per partition for each consumer of a partitioned queue. Null before
   // the first one.
   std::shared_ptr<std::size_t> partition_subscriptions;
-  std::uint32_t counted_channels = 0;     // as last reported by count_channels()
-  std::size_t counted_channel_bytes = 0;  // also from count_channels(); includes consumers
-  std::size_t counted_unacked_bytes = 0;  // as last reported by count_held_memory()
-  std::size_t counted_output_bytes = 0;   // as last reported by count_held_memory()
+  std::uint32_t counted_channels = 0;     // the channel count that count_channels() last reported
+  std::size_t counted_channel_bytes = 0;  // the channel and consumer memory that count_channels() last reported
+  std::size_t counted_unacked_bytes = 0;  // the memory of unacked deliveries that count_held_memory() last reported
+  std::size_t counted_output_bytes = 0;   // the memory of unsent output that count_held_memory() last reported
   std::size_t consumer_bytes = 0;         // the sum of Channel::consumer_bytes
   std::size_t unacked = 0;                // unacked deliveries of all channels
   bool is_over_limit = false;             // the error that is about to close the connection is due to a limit
-  bool has_lost_socket = false;           // see Session::outlast_socket(); it must take no further messages
-  bool is_closed_by_broker = false;       // see Session::force_close(); no method waits for the cluster any more
-  bool waits_for_disk = false;            // see Session::wait_for_disk()
-  std::size_t deferred_bytes = 0;         // size of the deferred methods of all channels
+  // The socket is closed, but earlier methods are finishing; the session must get no more messages.
+  bool has_lost_socket = false;
+  bool is_closed_by_broker = false;  // Session::force_close() was called, so no method waits for the cluster any more
+  bool waits_for_disk = false;  // the connection is blocked because it has published to a queue whose disk has failed
+  std::size_t deferred_bytes = 0;  // size of the deferred methods of all channels
   std::vector<ChannelNumber>
       unflushed_channels;  // channels with confirms or window updates to send at the end of the step
   std::vector<ChannelRef> unfinished_channels;  // channels that continue in the session's next turn
 
-  // The user's display name and account (see access::Principal). Both are empty before the login.
+  // The user's display name and unique identifier (access::Principal::account()). Both are empty before the login.
   std::string_view user() const { return rights.user() == nullptr ? std::string_view() : rights.user()->name(); }
   std::string_view account() const { return rights.user() == nullptr ? std::string_view() : rights.user()->account(); }
 
@@ -130,7 +134,7 @@ struct SessionState {
   }
 
   std::size_t pending_output_bytes() const { return output.size() + unsent_bytes; }
-  // An upper bound of the direct replies in the pending output, which no window limits.
+  // An upper bound on the bytes of direct reply-to messages in the pending output. No flow-control window limits them.
   std::size_t unread_reply_bytes() const { return std::min(reply_bytes, pending_output_bytes()); }
 
   // Maximum body bytes per frame.

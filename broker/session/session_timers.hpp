@@ -76,7 +76,7 @@ class SessionTimers {
     const Instant often_ms = consumer_timeout_ms == 0 ? kUnackedCheck_ms : consumer_timeout_ms / 2 + 1;
     check_unacked_ms_ = now + std::min(kUnackedCheck_ms, often_ms);
   }
-  // Brings the next check forward, if necessary, for a consumer with its own limit.
+  // Moves the next check for overdue deliveries earlier, if necessary, for a consumer with its own consumer timeout.
   void check_unacked_within(Instant now, Instant ack_limit_ms) {
     check_unacked_ms_ = std::min(check_unacked_ms_, now + std::max(kSecond_ms, ack_limit_ms / 2));
   }

@@ -18,8 +18,8 @@ struct UnfinishedCommit {
   bool rolled_back = false;
 };
 
-// Publishes messages until the budget is spent, without confirms and returns because the publisher is gone. Only
-// releases the messages of a rolled back transaction.
+// Publishes the transaction's messages until the work budget is spent, without confirms and returns because the
+// publisher is gone. If the transaction was rolled back, only frees the messages.
 void continue_commit(UnfinishedCommit& commit, SessionContext& context);
 
 }  // namespace warren::broker::session

@@ -12,8 +12,8 @@
 
 namespace warren::cluster {
 
-// Returns the other node if `self` is one of a pair, and none otherwise. A node counts if it has ever started, or is a
-// member of the Raft `group`. One that has never started holds nothing that could diverge.
+// Returns the other node if `self` is part of a two-node cluster (a pair), and none otherwise. A node counts if it has
+// ever started, or is a member of the Raft `group`. A node that has never started holds nothing that could diverge.
 //
 // Counting voters would not be enough: a third node has no vote for a while after it has joined, resigned or lost its
 // log, and after a forced recovery it is not even in the group.
@@ -26,7 +26,7 @@ struct ShapeNode {
   bool is_voter = true;
   bool has_resigned = false;  // the node gave up its vote when it stopped
   bool is_reachable = true;
-  bool is_running = true;  // according to the catalog
+  bool is_running = true;  // the catalog lists the node as running
   // The catalog does not list the node's current process yet, so the node may have missed entries while it was down.
   bool is_starting = false;
   bool is_from_backup = false;  // the node is starting from a backup, whose log may lack committed entries
@@ -36,7 +36,7 @@ struct ShapeNode {
 struct ClusterShape {
   NetsplitHandling handling;
   std::vector<ShapeNode> nodes;
-  bool is_pair = false;  // see find_partner()
+  bool is_pair = false;  // the cluster has exactly two nodes, as find_partner() counts them
 
   // Returns this shape after the node has failed.
   ClusterShape without(NodeId failed) const;
@@ -51,7 +51,7 @@ struct ClusterShape {
   Outlook outlook(NodeId node) const;
   // The best outlook of the reachable nodes that can serve clients; `waits` if there is none.
   Outlook best_outlook() const;
-  // Whether a cluster of three or more nodes would have no majority of running voters without this one.
+  // Whether the cluster has three or more nodes, and would have no majority of running voters without `node`.
   bool needs_for_majority(NodeId node) const;
 };
 

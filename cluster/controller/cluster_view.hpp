@@ -41,7 +41,7 @@ struct ClusterView {
 
   bool has_peers = false;             // the cluster has other nodes
   bool is_recovering = false;         // a forced recovery has begun
-  bool is_generation_durable = true;  // other nodes may learn of `generation` as it is now
+  bool is_generation_durable = true;  // the current state of `generation` is durable, so other nodes may learn of it
 
   // This node's state.
   bool is_serving = true;  // the operator has not stopped the broker with stop_app
@@ -61,12 +61,12 @@ struct ClusterView {
   VoterStatus voter_status() const { return {true, raft.promoted, raft.last, raft.required}; }
   bool is_only_member() const { return raft.configuration.members().size() == 1; }
   bool is_only_voter() const { return is_voter() && raft.configuration.voter_count() == 1; }
-  // Whether the node is this one or reachable, so that it counts towards a majority.
+  // Whether `node` is this node or a reachable peer, and so counts towards a majority.
   bool reaches(NodeId node) const;
   // Whether the node's last known process has begun a graceful shutdown.
   bool is_stopping(NodeId node) const;
-  // Whether any majority of the voters could start this cluster again, if all of them stopped now: at least three are
-  // disc nodes, and all are listed as running.
+  // Whether all voters may stop at once, because any majority of them could start the cluster again. That requires at
+  // least three disc voters, and that all voters are listed as running.
   bool may_stop_together() const;
   // Whether all voters are shutting down together. If so, none of them resigns from the Raft group or changes the
   // catalog (decision 54).
@@ -79,16 +79,16 @@ struct ClusterView {
   // Whether a majority of the voters, including a disc node, is reachable or may still return (see awaits()).
   bool may_regain_quorum() const;
 
-  // The other node of a pair; none in any other cluster.
+  // The other node of a two-node cluster; none in any other cluster.
   NodeId partner() const { return find_partner(catalog, identity.self, raft.configuration); }
-  // Contains this node, and every other node of the catalog or the Raft group.
+  // Returns the cluster's shape, which contains this node and every other node of the catalog or the Raft group.
   ClusterShape shape() const;
   // What this node does if the nodes that it cannot reach stay away.
   Outlook outlook() const { return shape().outlook(identity.self); }
   // This node's ClusterMode, derived only from which nodes it can reach; never `unsure`.
   broker::ClusterMode cluster_mode() const;
   // Whether cluster_mode() allows the activity. Requires: the activity is fail_over, clean_up or change_definitions.
-  // These are allowed even in the `unsure` mode, because Raft decides them.
+  // Raft decides these three, so it does not matter that cluster_mode() never reports `unsure`.
   bool allows(broker::Activity activity) const;
 };
 

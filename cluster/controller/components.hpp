@@ -22,7 +22,8 @@ namespace warren::cluster {
 // The components of the controller. They never call each other: each reads the others' state through ClusterView, and
 // the Dispatcher carries out its effects.
 struct Components {
-  // The requirements are those of the Controller constructor.
+  // Creates the components. Requires: `replicated` outlives them, and matches the applied state in `stored` or is a
+  // founder's initial catalog. `snapshot` is the same state as an encoded ControllerSnapshot.
   Components(const NodeIdentity& self, const ControllerSettings& settings, const broker::Catalog& replicated,
              StoredRaftState stored, const raft::SnapshotBytes& snapshot, std::uint64_t seed, Instant now);
   // Not copyable, because `raft_driver` holds a reference to `identity`.
@@ -33,7 +34,7 @@ struct Components {
   // Whether the cluster has other nodes.
   bool has_peers() const { return membership.has_peers(catalog, identity.self); }
 
-  NodeIdentity identity;  // constant, except that force_boot changes its kind to disc
+  NodeIdentity identity;  // this node's identity; it never changes, except that force_boot makes its kind disc
   const NetsplitHandling handling;
   const DefinitionLimits definition_limits;
   const broker::Catalog& catalog;

@@ -45,10 +45,11 @@ struct HeartbeatTime {
 // The part of a heartbeat with which nodes prove that their definitions are current (members/freshness.hpp).
 struct FreshnessReport {
   HeartbeatTime sent = {};
-  HeartbeatTime echo = {};  // `sent` of the receiver's last heartbeat; none if the sender holds no definitions
-  // The receiver must apply the log up to here to have every definition that the sender has stored.
+  // The `sent` time of the receiver's last heartbeat, echoed back. Empty if the sender holds no definitions.
+  HeartbeatTime echo = {};
+  // The log index that the receiver must apply to have every definition that the sender has stored.
   raft::Index definitions_index = 0;
-  std::uint32_t lease_ms = 0;  // how long the sender relies on a proof
+  std::uint32_t lease_ms = 0;  // how long the sender considers its definitions current after proving that they are
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -59,13 +60,14 @@ struct FreshnessReport {
   }
 };
 
-// Sent periodically, with the nodes that the sender cannot reach and its status.
+// A node's periodic message to its peers, with its status and the nodes that it cannot reach.
 struct Heartbeat {
   static constexpr ControlTag kTag = ControlTag::heartbeat;
   std::vector<NodeId> unreachable;
   NodeStatus status = {};
-  std::vector<NodeId> unresponsive = {};  // see FailureDetector::unresponsive_peers
-  std::vector<NodeId> peers = {};         // the nodes that the sender monitors; empty: the same nodes as the receiver
+  // The peers that the sender has not heard from recently, but that are not unreachable yet.
+  std::vector<NodeId> unresponsive = {};
+  std::vector<NodeId> peers = {};  // the nodes that the sender monitors; empty: the same nodes as the receiver
   FreshnessReport freshness = {};
 
   template <class Self, class Visitor>
@@ -160,8 +162,8 @@ struct MembershipRequest {
 struct GenerationNotice {
   static constexpr ControlTag kTag = ControlTag::generation_notice;
   LogGeneration generation;
-  FeatureLevel feature_level = 0;  // the level that the sender's process supports; zero: kOldestPeerLevel
-  // The sender has just discarded `generation` for that of the receiver, and is about to rejoin.
+  FeatureLevel feature_level = 0;  // the feature level that the sender's process supports; zero: kOldestPeerLevel
+  // The sender has just discarded `generation` in favor of the receiver's generation, and is about to rejoin.
   bool is_conceded = false;
 
   template <class Self, class Visitor>
@@ -202,8 +204,8 @@ std::string encode(const ControlMessage& message);
 // Returns false for malformed input.
 bool decode(std::string_view bytes, ControlMessage& message);
 
-// Returns whether the sender of this encoded control message has at least kOldestPeerLevel, or none if the message does
-// not tell. Only heartbeats do: all releases have the same handshake.
+// Returns whether the sender of this encoded control message supports at least kOldestPeerLevel, or nullopt if the
+// message does not reveal that. Only heartbeats reveal it, because all releases use the same handshake.
 std::optional<bool> is_from_supported_version(std::string_view bytes);
 
 }  // namespace warren::cluster

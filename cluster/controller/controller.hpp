@@ -29,20 +29,20 @@ class Controller {
   void on_admin_request(AdminRequestId number, std::string user, broker::Command command, Instant now,
                         bool is_by_user = true);
   void propose(RegistryRequest request, Instant now) { dispatcher_.step(parts_.proposals, std::move(request), now); }
-  // A message from another node; every message counts as a sign of life.
+  // Handles a control message from another node. Every message counts as a sign of life.
   void on_control(NodeId from, std::string_view bytes, Instant now) { dispatcher_.on_control(from, bytes, now); }
   void tick(Instant now) { dispatcher_.tick(now); }
   void on_persisted(std::uint64_t sequence, Instant now);
-  // The catalog's list of nodes, or the state of one of them, has changed.
+  // Call it when the catalog's list of nodes, or the state of a node, has changed.
   void on_nodes_changed(Instant now);
   // Call it when the catalog marks node `from` as running. This counts as a sign of life, because the node's own
   // messages may arrive later.
   void on_node_up(NodeId from, Instant now);
   // Call it when the catalog has removed `node`, which may be this node or a peer.
   void on_node_removed(const broker::NodeDefinition& node);
-  // A policy was set or cleared.
+  // Call it when a policy was set or cleared.
   void on_policies_changed(Instant now) { parts_.placement.on_policies_changed(now); }
-  // Another node of the cluster has sent its list of members.
+  // Call it when another node of the cluster has sent its list of members.
   void on_members(std::vector<NodeInfo> members, Instant now);
   void on_port_refused(NodeId node, std::uint64_t incarnation, Instant now);
   void on_process_connected(NodeId node, std::uint64_t incarnation, Instant now);
@@ -64,7 +64,7 @@ class Controller {
 
   ControllerEffects take_effects() { return dispatcher_.take_effects(); }
   bool has_effects() const { return dispatcher_.has_effects(); }
-  // Whether the effects contain committed items, which the catalog therefore still lacks.
+  // Whether the pending effects contain committed items, which are not applied to the catalog yet.
   bool has_committed_items() const { return dispatcher_.has_committed_items(); }
   Instant deadline() const;
 
@@ -82,7 +82,7 @@ class Controller {
   void on_batch_applied(raft::Index index, Instant now);
   // Call it after this snapshot has replaced the catalog. Restores the ids of applied proposals from `content`.
   void on_snapshot_installed(const raft::Snapshot& snapshot, ControllerSnapshot content, Instant now);
-  // Raft wants a snapshot: call on_snapshot_taken with the state after the entry at `index`.
+  // Whether a new Raft snapshot is needed. If so, call on_snapshot_taken() with the state after the last applied entry.
   bool wants_snapshot() const {
     return parts_.raft_driver.wants_snapshot() || parts_.membership.wants_snapshot(status());
   }
@@ -93,8 +93,9 @@ class Controller {
 
   // ---- forced recovery (decision 17) ----
 
-  // Whether this node has begun to continue without the other members, and has emitted its whole log as committed. Once
-  // that log is applied and the catalog has a new generation, call start_generation() with the resulting snapshot.
+  // Whether a forced recovery has begun: this node continues without the other members, and has emitted its whole log
+  // as committed. Once that log is applied and the catalog has a new generation, call start_generation() with the
+  // resulting snapshot.
   bool wants_forced_recovery() const { return parts_.recovery.is_pending(); }
   bool is_recovery_by_operator() const { return parts_.recovery.is_by_operator(); }
   // The peers that the catalog lists as running. A forced recovery excludes them from this node's new generation until
@@ -106,7 +107,7 @@ class Controller {
   // Starts a forced recovery at the request of an operator, who confirms that the other members will not return with
   // their state. A ram node becomes a disc node.
   void force_recovery(Instant now);
-  // Call it when a user was served in the current generation.
+  // Marks the current generation as used, which helps it to win after a split brain. Call it when a user was served.
   void on_used(Instant now) { dispatcher_.step(parts_.recovery, GenerationUsed{}, now); }
   const LogGeneration& generation() const { return parts_.recovery.generation(); }
 
@@ -116,7 +117,7 @@ class Controller {
   ClusterView view() const { return parts_.view(); }
   const raft::Status& status() const { return parts_.raft_driver.status(); }
   bool skips_sync(const raft::Persist& persist) const { return parts_.raft_driver.skips_sync(persist); }
-  // This node is the whole cluster, and no other node is joining or leaving.
+  // Whether this node is the whole cluster, and no other node is joining or leaving.
   bool is_alone() const { return is_only_member() && !parts_.has_peers(); }
   // Whether the command may be applied at once, without a Raft log entry: this node is the whole cluster, the command's
   // effect need not survive a restart, and no earlier proposal is pending.
@@ -125,7 +126,8 @@ class Controller {
   // All other nodes of the cluster that this node knows.
   std::vector<broker::NodeDefinition> peers() const { return parts_.membership.peers(view()); }
   bool is_majority_reachable() const { return view().is_majority_reachable(); }
-  // What this node may do at present. Requires: !has_committed_items(), or ClusterState::current_until is not used.
+  // Returns the cluster state, which determines what this node may do now. ClusterState::current_until is valid only if
+  // has_committed_items() is false.
   broker::ClusterState cluster_state(Instant now) const;
   // The ClusterMode at the last periodic update, for status reports.
   broker::ClusterMode cluster_mode() const;
@@ -142,7 +144,7 @@ class Controller {
   }
 
   bool serves() const { return parts_.announcements.serves(); }
-  // All reachable nodes know that this node runs, or the wait for them has timed out.
+  // Whether all reachable nodes know that this node is running, or the wait for them has timed out.
   bool is_announced() const { return !parts_.proposals.pending().contains(parts_.announcements.last()); }
   // Whether this process has just been stalled, and does not know yet whether other nodes have taken over its queues.
   bool may_be_replaced(Instant now) const {
@@ -150,7 +152,7 @@ class Controller {
   }
   bool has_left(Instant now) const { return parts_.announcements.has_left(view(), now); }
   Epoch unreported_epochs() const { return parts_.announcements.unreported_epochs(); }
-  // Clients are disconnected and rejected, because of an operator's command or of partition handling.
+  // Whether clients are disconnected and rejected, because of an operator's command or cluster_partition_handling.
   bool refuses_clients() const {
     return parts_.announcements.refuses_clients(parts_.proposals.pending()) ||
            parts_.partitions.refuses_clients(parts_.proposals.pending());

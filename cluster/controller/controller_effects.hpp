@@ -23,26 +23,27 @@ namespace warren::cluster {
 // Controller::on_applied.
 struct CommittedCommand {
   raft::LogId log_id;
-  LogCommand command;  // empty if the entry is undecodable, so that decoding its catalog command fails too
+  LogCommand command;  // the decoded entry; empty if it is undecodable, so that decoding its catalog command fails too
 };
 // A committed entry without a catalog command. The shard confirms it with Controller::on_noop.
 struct CommittedNoop {
   raft::LogId log_id;
   std::optional<raft::Configuration> configuration = {};  // set if the entry changes the Raft configuration
 };
-// The shard replaces the catalog with this snapshot, then calls Controller::on_snapshot_installed.
+// A committed Raft snapshot. The shard replaces the catalog with it, then calls Controller::on_snapshot_installed.
 struct CommittedSnapshot {
   raft::Snapshot snapshot;
 };
 using CommittedItem = std::variant<CommittedCommand, CommittedNoop, CommittedSnapshot>;
 
-// An operator's request. Removing a node that the catalog lists as running waits until it is down, and fails if the
-// node still serves clients.
+// An operator's request to change the catalog. A request to remove a node that the catalog lists as running waits until
+// the node is down, and fails if the node still serves clients.
 struct AdminRequest {
   AdminRequestId id = 0;
   std::string user;
   broker::Command command;
-  bool is_by_user = true;  // see LogGeneration::is_used
+  // False for the broker's own changes, which do not help to choose the winner of a split brain.
+  bool is_by_user = true;
 };
 // A batch of service registry changes to replicate. The batch is opaque to the controller.
 struct RegistryRequest {
@@ -58,18 +59,19 @@ struct AdminReply {
 };
 
 struct ControllerEffects {
-  std::vector<raft::Persist> raft_writes;  // in order; confirmed with Controller::on_persisted
+  // Raft state to persist, in order; confirm each write with Controller::on_persisted.
+  std::vector<raft::Persist> raft_writes;
   std::vector<CommittedItem> committed;
-  std::vector<broker::SessionMessage> session_messages;  // ProposalReply and DeletionResult
+  std::vector<broker::SessionMessage> session_messages;  // the ProposalReply and DeletionResult messages to deliver
   std::vector<AdminReply> admin_replies;
   std::vector<std::pair<NodeId, std::string>> control_messages;  // control messages and their receivers
   LogLines log_lines;
   std::vector<NodeEvent> node_events;
   bool peers_changed = false;  // the result of Controller::peers may have changed
-  // Set when another Raft log replaces this node's log. The stored state of the old log must be erased before
-  // `raft_writes` is written.
+  // The generation of a Raft log that replaces this node's log, if any. The stored state of the old log must be erased
+  // before `raft_writes` is written.
   std::optional<LogGeneration> new_generation;
-  // The generation has changed otherwise, and must be stored again after `raft_writes`. Confirmed with
+  // The current generation, if its attributes have changed. Store it after `raft_writes`, and confirm the write with
   // Controller::on_persisted(0).
   std::optional<LogGeneration> changed_generation;
   std::string fatal_error;  // why the process must exit without carrying out any other effect; empty: it may continue
@@ -82,7 +84,7 @@ struct ControllerEffects {
 // A catalog change that the controller proposes on its own initiative; no client or operator waits for the result.
 struct OwnCommand {
   broker::Command command;
-  NodeId marks_down = {};  // the command marks this other node as down
+  NodeId marks_down = {};  // the peer that the command marks as down, if any
 };
 
 // This node drops its log and follows another generation.
@@ -106,7 +108,7 @@ struct StepEffects {
 
   ControllerEffects output;
   ProposalSeq last_proposal;
-  std::vector<OwnCommand> commands;  // to be proposed
+  std::vector<OwnCommand> commands;  // catalog commands that the dispatcher must propose
   std::vector<raft::Input> raft_inputs;
   std::vector<ProposalSeq> applied;   // this node's proposals that were just applied to the catalog
   bool updates_soon = false;          // run the controller's next periodic update immediately
@@ -114,7 +116,7 @@ struct StepEffects {
   bool ends_pause = false;            // this node may serve clients again
   bool forces_recovery = false;       // this node continues without the other members
   bool commits_log = false;           // this node treats its whole log as committed
-  bool is_used = false;               // an operator has changed a definition
+  bool is_used = false;               // an operator has changed a definition, so the generation must be marked as used
   std::optional<FollowGeneration> follows;
 };
 

@@ -30,7 +30,7 @@ struct GroupChanged {};
 // The set of nodes that this node can reach has changed.
 struct ReachabilityChanged {};
 
-// After a forced recovery another Raft log replaces this node's log.
+// Another Raft log has replaced this node's log, because of a forced recovery.
 struct LogReplaced {
   bool is_dropped = false;  // the old log was discarded, so the new one may lack even applied entries
 };

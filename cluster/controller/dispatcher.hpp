@@ -23,7 +23,7 @@ class Dispatcher {
     carry_out(effects, now);
   }
   void step_raft(raft::Input input, Instant now);
-  // A message from another node; every message counts as a sign of life.
+  // Handles a control message from another node. Every message counts as a sign of life.
   void on_control(NodeId from, std::string_view bytes, Instant now);
   void tick(Instant now);
   // Begins the log of a new generation with this encoded ControllerSnapshot.
@@ -35,7 +35,8 @@ class Dispatcher {
   ControllerEffects take_effects() { return std::exchange(effects_, {}); }
   bool has_effects() const { return !effects_.empty(); }
   bool has_committed_items() const { return !effects_.committed.empty(); }
-  // Returns and clears only the committed items. If none are queued, asks Raft for the next one.
+  // Returns and clears the committed items, and leaves the other effects. If no items are queued, asks Raft for the
+  // next committed item.
   std::vector<CommittedItem> take_committed(Instant now);
   // Call it when the committed entries up to `index` are applied to the catalog.
   void on_batch_applied(raft::Index index, Instant now);

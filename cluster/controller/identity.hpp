@@ -23,10 +23,10 @@ struct NodeIdentity {
   NodeId self{1};
   std::string name = "warren@localhost";
   broker::NodeKind kind = broker::NodeKind::disc;
-  std::string host = "localhost";  // address of the cluster port for other nodes
+  std::string host = "localhost";  // the host at which other nodes reach this node's cluster port
   std::uint16_t cluster_port = 0;
   std::uint64_t generation = 1;   // generation of the Raft log; chosen by the founder
-  std::uint64_t incarnation = 1;  // unique for every process; not zero
+  std::uint64_t incarnation = 1;  // identifies this process among all runs of the node; never zero
   std::uint64_t boot_id = 1;      // boot id of the operating system
   // Whether this node founds a new cluster, unless its disk already contains a Raft log.
   bool bootstraps = true;
@@ -38,9 +38,10 @@ struct NodeIdentity {
   // Whether this node founded its cluster while some seeds did not answer. Those seeds may already have a cluster
   // (decision 35).
   bool is_provisional = false;
-  std::string zone = {};  // the zone that this process was started with; see broker::NodeDefinition
-  // Whether an earlier process of this node asked the cluster to remove the node, and ended before it had stored a new
-  // identity.
+  // The availability zone that this process was started with. The replicas of a queue go to different zones.
+  std::string zone = {};
+  // Whether the cluster may have removed this node: an earlier process asked for the removal, and ended before it had
+  // stored a new identity.
   bool may_have_left = false;
   // Whether this process has started from a restored backup, whose log may lack committed entries.
   bool is_restored = false;
@@ -52,7 +53,7 @@ struct ControllerSettings {
   Instant ram_delay_ms = 150;      // election delay of ram nodes
   Instant witness_delay_ms = 200;  // election delay of witnesses
   DetectorSettings detector{.heartbeat_ms = 100, .down_after_ms = 600};
-  // A process whose node was down for this time counts as ended, even if it still runs.
+  // How long a node must be down before its process counts as ended, even if it still runs.
   Instant ended_after_ms = 60'000;
   // How long clients wait for a node, a majority or a queue that may return (decision 33).
   Instant wait_limit_ms = broker::timeouts::kDefaultWaitLimit_ms;
@@ -76,7 +77,7 @@ struct SeedAddress {
   std::string host;
   std::uint16_t port = 0;
 };
-// Returns an empty address if the text is invalid.
+// Parses a seed such as "w2@host:25673". Returns an empty address if the text is invalid.
 SeedAddress parse_seed(std::string_view text);
 
 // The host part of a node name; localhost if there is none.

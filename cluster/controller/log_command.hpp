@@ -10,16 +10,17 @@
 
 namespace warren::cluster {
 
-// Numbers the proposals of one process, from 1.
+// The sequence number of a proposal. Each process numbers its proposals from 1.
 using ProposalSeq = std::uint64_t;
 
 struct LogCommand {
   NodeId proposer;
   std::uint64_t incarnation = 0;  // identifies the proposer's process
   ProposalSeq seq = 0;
-  bool transient = false;           // affects only what disappears with its node, so a single node skips the fsync
-  std::string user;                 // the user who requested it; empty: the broker
-  std::string command;              // encoded with broker::encode
+  // The command affects only objects that disappear with their node, so a single node skips the fsync.
+  bool transient = false;
+  std::string user;                 // the user who requested the change; empty if the broker did
+  std::string command;              // the catalog command, encoded with broker::encode
   ProposalSeq lowest_pending = 0;   // the proposer has received the results of all proposals below this number
   std::string registry_batch = {};  // service registry changes; set instead of `command`
 

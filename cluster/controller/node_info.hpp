@@ -6,7 +6,7 @@
 namespace warren::cluster {
 
 struct NodeInfo {
-  broker::NodeDefinition node;  // only the fields below are encoded
+  broker::NodeDefinition node;  // the node; only its id, name, kind, host and cluster port are encoded
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {

@@ -12,7 +12,7 @@
 
 namespace warren::cluster {
 
-// Raft's effects for the other components.
+// The results and events of a Raft step, for the controller's other components.
 struct RaftReports {
   std::vector<raft::ProposalResult> results;
   std::vector<raft::RaftEvent> events;
@@ -21,7 +21,8 @@ struct RaftReports {
 
 class RaftDriver {
  public:
-  // Requires: `identity` outlives this. `snapshot` is the stored applied state as an encoded ControllerSnapshot.
+  // Starts Raft from the stored state. `snapshot` is the stored applied state as an encoded ControllerSnapshot.
+  // Requires: `identity` outlives this object.
   RaftDriver(const NodeIdentity& identity, const raft::RaftSettings& settings, StoredRaftState& stored,
              const raft::SnapshotBytes& snapshot, std::uint64_t seed, Instant now);
   // The initial Raft state that a founding node must persist; nullopt if this node does not found the cluster.
@@ -38,7 +39,7 @@ class RaftDriver {
   // all of the entries are transient.
   bool skips_sync(const raft::Persist& persist) const;
 
-  // The log has grown: Raft needs a snapshot of the state after the last applied entry.
+  // Whether the log has grown so much that Raft needs a snapshot of the state after the last applied entry.
   bool wants_snapshot() const { return wants_snapshot_; }
 
   // The Raft configuration in force at the last entry applied to the catalog.

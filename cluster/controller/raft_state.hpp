@@ -24,7 +24,8 @@ struct RejectedProposal {
   ProposalSeq seq = 0;
   std::uint16_t code = 0;
   std::string text = {};
-  broker::ClientError::Cause cause = broker::ClientError::Cause::other;  // always `other` if recorded by 0.5.0
+  // The cause of the rejection; always `other` if recorded by version 0.5.0.
+  broker::ClientError::Cause cause = broker::ClientError::Cause::other;
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -35,8 +36,8 @@ struct RejectedProposal {
   }
 };
 
-// The applied proposals of a node, so that a repeated one has no effect. They may be applied out of order, because a
-// lost proposal is sent again after later ones.
+// Records which of a node's proposals are applied, so that a repeated proposal has no effect. Proposals may be applied
+// out of order, because a lost proposal is sent again after later ones.
 struct AppliedProposals {
   NodeId node;
   std::uint64_t incarnation = 0;
@@ -74,7 +75,7 @@ class ProposalDedup {
   void restore(std::vector<AppliedProposals> applied) { applied_ = std::move(applied); }
 
  private:
-  std::vector<AppliedProposals> applied_;  // one per node
+  std::vector<AppliedProposals> applied_;  // the applied proposals, in one entry per node
 };
 
 // Nodes that were removed from the catalog, but maybe not yet from the Raft group. Their votes may be needed to
@@ -96,21 +97,22 @@ class RemovedNodes {
 // The Raft position of the stored catalog, and the replicated state that is stored with it.
 struct AppliedState {
   raft::LogId log_id;
-  raft::Configuration configuration;  // in force at `log_id`
+  raft::Configuration configuration;  // the Raft configuration in force at `log_id`
   std::vector<AppliedProposals> applied_proposals;
   std::vector<NodeInfo> removed_nodes = {};
 };
 
 inline constexpr std::size_t kAncestorsMax = 64;
 
-// The generation of the Raft log. A forced recovery starts a new one; nodes with an older generation follow a node
-// that lists theirs as an ancestor.
+// The generation of the Raft log. A forced recovery starts a new generation. A node with an older generation follows
+// any node that lists that generation as an ancestor.
 struct LogGeneration {
   std::uint64_t id = 0;
-  std::vector<std::uint64_t> ancestors;   // oldest first; at most kAncestorsMax
+  std::vector<std::uint64_t> ancestors;   // the ids of the preceding generations, oldest first; at most kAncestorsMax
   std::string recovered_by = {};          // name of the node that forced the recovery
   std::uint64_t operator_recoveries = 0;  // how many of this generation and its ancestors began with force_boot
-  bool is_from_ram_node = false;  // begun by the ram node of a pair, which may hold the only copy of the definitions
+  // The ram node of a two-node cluster began this generation, and may hold the only copy of the definitions.
+  bool is_from_ram_node = false;
   // A user has published, acknowledged or changed a definition in this generation. Never cleared, and not inherited.
   bool is_used = false;
 
@@ -128,17 +130,18 @@ struct LogGeneration {
 struct StoredRaftState {
   std::optional<LogGeneration> generation;
   std::optional<raft::HardState> hard_state;
-  std::optional<AppliedState> applied;  // none: this node has applied nothing
-  std::vector<raft::Entry> entries;     // after `applied`, without a gap
+  // The last applied entry and its state; nullopt if this node has applied nothing.
+  std::optional<AppliedState> applied;
+  std::vector<raft::Entry> entries;  // the log entries that follow `applied`, without a gap
 };
 
-// Records by key, as read by recovery.
+// The controller's stored records, keyed by their store key, as recovery reads them.
 using RaftStateRecords = std::map<std::string, std::string, std::less<>>;
 
 // Whether a key of the catalog's table belongs to the controller's state.
 bool is_raft_state_key(std::string_view key);
 bool is_entry_key(std::string_view key);
-// Skips corrupt records and adds a warning for each.
+// Decodes the controller's stored records. Skips corrupt records and adds a warning for each.
 StoredRaftState read_raft_state(const RaftStateRecords& records, std::vector<std::string>& warnings);
 
 broker::DefinitionWrite hard_state_write(const raft::HardState& state);
@@ -153,7 +156,7 @@ std::vector<broker::DefinitionWrite> raft_state_erases(raft::Index entries_from,
 struct ControllerSnapshot {
   static constexpr std::uint8_t kRegistryField = 4;
   std::vector<AppliedProposals> applied_proposals;
-  std::string catalog;  // broker::catalog_snapshot
+  std::string catalog;  // the catalog, encoded by broker::catalog_snapshot
   std::vector<NodeInfo> removed_nodes = {};
   std::vector<std::string> registry = {};  // the service registry's records; must remain the last field
 

@@ -20,16 +20,16 @@ struct ClusterSearchSettings {
   std::uint16_t cluster_port = 0;
   SeedSource source = SeedSource::list;
   std::vector<std::string> seeds = {};  // the configured seed nodes, if `source` is `list`
-  std::uint64_t incarnation = 0;        // unique for every process; not zero
-  std::uint64_t started_at = 0;         // microseconds since 1970
-  std::uint64_t generation = 0;         // for the new cluster, should this node found one; random, not zero
+  std::uint64_t incarnation = 0;        // identifies this process among all runs of the node; never zero
+  std::uint64_t started_at = 0;         // when this process started, in microseconds since 1970
+  std::uint64_t generation = 0;         // the generation id to use if this node founds a cluster; random, not zero
   FeatureLevel feature_level = kFeatureLevel;
 };
 
 // Effects, in the order in which the driver carries them out.
 struct ClusterSearchEffects {
   LogLines log;
-  std::vector<RpcCall> calls;  // answered with on_result()
+  std::vector<RpcCall> calls;  // RPCs to send; the driver passes each result to on_result()
   // The search is over once `identity` (success) or `error` (a message for the operator) is set. Do not call step()
   // again after that.
   std::optional<NodeIdentity> identity;

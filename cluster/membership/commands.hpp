@@ -68,7 +68,7 @@ struct MembershipFailure {
   MembershipErrorKind kind = MembershipErrorKind::failed;
   std::string message;
   std::string node = {};               // the node that the message names; empty: none
-  std::vector<QueueName> queues = {};  // would_lose: the durable queues that exist only on `node`
+  std::vector<QueueName> queues = {};  // for `would_lose`: the durable queues that exist only on `node`
 };
 
 // The result of a membership command. A string means success, with a message for the operator.

@@ -66,9 +66,9 @@ class Formation {
   // Returns what this node should do now. Call it after every input, and at least every kPollInterval_ms.
   FormationDecision decide(Instant now);
 
-  // A seed has answered as a member of a cluster.
+  // Whether a seed has answered as a member of a cluster.
   bool has_found_cluster() const { return has_found_cluster_; }
-  // The answer to a node that asks for this node's cluster.
+  // This node's response to a FormationRequest, which asks which cluster it belongs to.
   const FormationResponse& response() const { return self_; }
 
   // Describes the missing nodes, as the end of a sentence ("waits for ...").
@@ -78,7 +78,7 @@ class Formation {
 
  private:
   struct Peer {
-    bool has_pending_request = false;  // a request is pending
+    bool has_pending_request = false;  // a request to this seed is unanswered
     bool was_queried = false;          // at least one request has finished
     Instant next_request_at = 0;
     Instant responded_at = kNever;
@@ -99,15 +99,16 @@ class Formation {
   FormationResponse self_;
   const SeedSource source_;
   Instant seeds_since_;              // when the seed list last changed; for SeedSource::local, the start time
-  std::set<std::string> seeds_;      // node names without ports
+  std::set<std::string> seeds_;      // the seeds' node names, without ports
   std::set<std::string> own_seeds_;  // this node's name, and the seed addresses that turned out to be its own
   std::map<std::string, Peer> peers_;
   std::string configuration_error_;
-  bool has_found_cluster_ = false;  // a seed has answered as a member, so this node must not bootstrap another one
+  // A seed has answered as a cluster member, so this node must not bootstrap a cluster.
+  bool has_found_cluster_ = false;
   bool bootstrap_forced_ = false;
 };
 
-// Returns the configured text that identifies a seed: a node name loses its port.
+// Returns the name that identifies a configured seed. The port is removed from a node name.
 std::string seed_name(std::string_view configured);
 // Returns an error message if `seed` is a node name and a different node responded; otherwise an empty string. While a
 // seed is not running, any other node on its host may be using its port.

@@ -33,7 +33,7 @@ struct FormationRequest {
 enum class MemberState : std::uint8_t {
   unknown,  // the responder is new, out of date, or without a majority
   member,
-  removed,        // was a member and has been removed
+  removed,        // the sender was a member and has been removed
   other_cluster,  // the answering node belongs to another cluster
   lost_data,      // the sender is a new node with the name of a member that has run before
 };
@@ -42,15 +42,15 @@ struct FormationResponse {
   static constexpr RpcTag kTag = RpcTag::formation_response;
   std::string name = {};
   std::uint64_t incarnation = 0;  // identifies the responding process
-  bool is_forming = false;        // not yet a member of a cluster
-  std::uint64_t started_at = 0;   // microseconds since 1970
+  bool is_forming = false;        // the responder is not yet a member of a cluster
+  std::uint64_t started_at = 0;   // when the responding process started, in microseconds since 1970
   std::string seeds = {};         // if `is_forming`: the responder's seeds, sorted and comma-separated
   MemberState membership = MemberState::unknown;
   // If `membership` is `lost_data` or `other_cluster`: the incarnation of the last process that ran under the
   // requester's name, according to the responder's cluster; zero: there was none.
   std::uint64_t lost_incarnation = 0;
   std::string first_seed = {};     // if `is_forming`: the first seed in the responder's configuration
-  bool is_unused_founder = false;  // the responder's cluster is new and unused (see MembershipView)
+  bool is_unused_founder = false;  // the responder founded its cluster, and can abandon it without losing anything
   bool is_only_member = false;     // the responder is the only node in its cluster
 
   template <class Self, class Visitor>
@@ -72,7 +72,8 @@ struct FormationResponse {
 struct RejoinRequest {
   static constexpr RpcTag kTag = RpcTag::rejoin_request;
   std::string name = {};
-  // Copied from FormationResponse. The member is replaced only if this is still its last incarnation.
+  // The lost member's last incarnation, copied from FormationResponse. The member is replaced only if it has not
+  // started another process since.
   std::uint64_t lost_incarnation = 0;
   bool is_forced = false;  // an operator accepts the data loss, even of the only replica of a queue
   broker::NodeKind kind = broker::NodeKind::none;  // the node type that the sender will join as; none: its former type

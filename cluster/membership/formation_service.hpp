@@ -32,10 +32,10 @@ class FormationService {
  public:
   explicit FormationService(NodeIdentity self) : self_(std::move(self)) {}
 
-  // Returns false if the request is for another service.
+  // Handles another node's FormationRequest or RejoinRequest. Returns false if the request is for another service.
   bool on_request(std::uint64_t rpc_id, std::string_view request, const MembershipView& view,
                   FormationServiceEffects& effects);
-  // `error`: empty if the proposal was committed.
+  // Answers the RPC whose proposal has finished. `error` is empty if the proposal was committed.
   void on_proposal_result(std::uint64_t rpc_id, std::string error, FormationServiceEffects& effects);
 
  private:
@@ -49,7 +49,7 @@ class FormationService {
               FormationServiceEffects& effects);
 
   const NodeIdentity self_;
-  std::map<std::uint64_t, Rejoin> pending_rejoins_;  // by `rpc_id`
+  std::map<std::uint64_t, Rejoin> pending_rejoins_;  // the rejoin requests whose proposal is pending, keyed by RPC id
 };
 
 }  // namespace warren::cluster

@@ -13,7 +13,8 @@ class MajorityWatch {
   // they cause no report.
   static constexpr Instant kReportAfter_ms = 1500;
 
-  // is_lost() ignores shorter losses of the majority: in a two-node cluster, the survivor may still force a recovery.
+  // How long the majority must be missing before is_lost() is true. Until then, the survivor of a two-node cluster may
+  // still force a recovery.
   static constexpr Instant kLostAfter_ms = 800;
 
   enum class Change : unsigned char { none, lost, regained };

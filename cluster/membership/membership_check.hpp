@@ -19,9 +19,10 @@ namespace warren::cluster {
 
 struct MembershipCheckEffects {
   LogLines log;
-  std::vector<RpcCall> calls;           // answered with on_result()
+  std::vector<RpcCall> calls;           // RPCs to send; the driver passes each result to on_result()
   std::vector<std::string> removed_by;  // nodes that say that the cluster has removed this node
-  bool has_found_cluster = false;  // a seed has a cluster, which this node should join instead of its provisional one
+  // A seed belongs to a cluster that this node should join instead of the one it founded provisionally.
+  bool has_found_cluster = false;
 };
 
 class MembershipCheck {
@@ -34,10 +35,11 @@ class MembershipCheck {
 
   // Replaces the seeds; call it when DNS returns different addresses.
   void set_seeds(std::vector<std::string> seeds);
-  // `is_boot_forced`: a ForcedBoot is about to end the wait for a majority, so that is no error.
+  // Runs the periodic checks. `is_boot_forced` means that a ForcedBoot is about to end the wait for a majority, so a
+  // missing majority is not reported as an error.
   void step(const MembershipView& view, Instant now, MembershipCheckEffects& effects, bool is_boot_forced = false);
   void on_result(const RpcResult& result, const MembershipView& view, MembershipCheckEffects& effects);
-  // The majority has been unreachable for longer than a forced recovery takes.
+  // Whether the majority has been unreachable for longer than a forced recovery takes.
   bool has_lost_majority(Instant now) const { return majority_.is_lost(now); }
   // Returns the seeds that were in another cluster at their last response, and have not become members since.
   std::vector<std::string> seeds_elsewhere(const MembershipView& view) const;
@@ -58,7 +60,7 @@ class MembershipCheck {
                         MembershipCheckEffects& effects);
 
   const NodeIdentity self_;
-  std::vector<std::string> seeds_;         // nodes that are not known to be in this node's cluster
+  std::vector<std::string> seeds_;         // the seeds that are not known to be in this node's cluster
   std::vector<std::string> logged_seeds_;  // unreachable seeds that were logged
   std::set<std::string> seeds_elsewhere_;  // the subset of `seeds_` that belongs to another cluster
   std::map<std::uint64_t, PendingCall> pending_calls_;

@@ -11,10 +11,10 @@
 
 namespace warren::cluster {
 
-// A request to a node that need not be a member. The driver answers each with one RpcResult.
+// An RPC to a node that need not be a cluster member. The driver answers each call with one RpcResult.
 struct RpcCall {
   std::uint64_t call = 0;
-  std::string to;  // "NAME", "NAME:PORT" or "HOST:PORT"
+  std::string to;  // the receiver, as "NAME", "NAME:PORT" or "HOST:PORT"
   std::string request;
   int timeout_ms = 0;
 };
@@ -22,7 +22,7 @@ struct RpcResult {
   std::uint64_t call = 0;
   bool ok = false;
   std::string text = {};                                // the response, or an error
-  PeerError::Kind error_kind = PeerError::Kind::other;  // `other` if `ok`
+  PeerError::Kind error_kind = PeerError::Kind::other;  // the kind of failure; `other` if the call succeeded
 };
 
 struct StoredIdentity {
@@ -30,8 +30,8 @@ struct StoredIdentity {
   // The data belongs to a former identity and must be deleted before recovery.
   bool erase_data = false;
 
-  // Whether the node has abandoned the cluster that it founded provisionally. Its data is erased first, and then the
-  // identity too.
+  // Whether the node has abandoned the cluster that it founded provisionally. If so, its data is erased first, and then
+  // its identity.
   bool is_join_abandoned() const { return erase_data && identity.is_provisional; }
 };
 

@@ -31,11 +31,11 @@ struct CheckWaiting {
   Instant now = 0;
 };
 struct IdentityStored {
-  std::string error = {};  // empty: the identity is durable
+  std::string error = {};  // why the identity could not be stored; empty if it is durable
 };
 // The response to MembershipEffects::find_empty_queues_of.
 struct EmptyQueuesFound {
-  std::set<QueueId> queues;  // empty if the node did not answer
+  std::set<QueueId> queues;  // the node's empty queues; no entries if the node did not answer
 };
 // Another node says that the cluster has removed this node.
 struct RemovedFromCluster {
@@ -64,16 +64,16 @@ struct OperatorProposal {
 // Effects, in the order in which the driver carries them out.
 struct MembershipEffects {
   std::optional<bool> may_have_left;    // new value to store for NodeIdentity::may_have_left
-  std::optional<StoredIdentity> store;  // answered with IdentityStored
+  std::optional<StoredIdentity> store;  // an identity to store; the driver answers with IdentityStored
   bool restart = false;                 // restart with the stored identity; this process takes no more commands
   std::string removed_by = {};          // if set, exit: the named node reports that the cluster has removed this node
   bool is_decommissioned = false;       // log that the cluster has removed this node to complete its decommission
   bool has_left = false;                // log that an unfinished change has left this node without a cluster
-  std::optional<bool> set_serving;      // answered with ServingChanged
+  std::optional<bool> set_serving;      // if set, start or stop serving clients; the driver answers with ServingChanged
   NodeId find_empty_queues_of = {};     // if set, ask this node for its empty queues; answered with EmptyQueuesFound
   bool force_recovery = false;
   std::vector<OperatorProposal> proposals;
-  std::vector<RpcCall> calls;  // answered with RpcResult
+  std::vector<RpcCall> calls;  // RPCs to send; the driver answers each with RpcResult
   std::vector<OperatorReply> replies;
 };
 
@@ -81,7 +81,7 @@ struct MembershipEffects {
 // that the node has left before the new cluster adds it, and the node deletes its data last.
 class MembershipOperations {
  public:
-  // start_app fails after this time without a majority. The broker still starts when the majority is back.
+  // How long start_app waits for a majority before it fails. The broker still starts when the majority is back.
   static constexpr Instant kStartWithoutMajority_ms = 30'000;
 
   // `generation`: a random id for the new cluster that this node founds if it is reset.
@@ -93,23 +93,25 @@ class MembershipOperations {
   bool is_decommissioned() const { return is_decommissioned_; }
 
  private:
-  // The steps of a change, in order. If the broker had to be stopped, the node counts its messages again afterwards.
+  // The steps of a membership change, in order. If the broker had to be stopped, the node counts its messages again
+  // afterwards.
   enum class Step : std::uint8_t { checking, counting, replacing, stopping, leaving, joining, storing };
   struct Change {
     std::uint64_t request = 0;
-    std::string cluster = {};  // a member of the cluster to join; empty: the node founds one
+    std::string cluster = {};  // the name of a member of the cluster to join; if empty, the node founds a cluster
     broker::NodeKind kind = broker::NodeKind::disc;
     bool accepts_loss = false;               // the operator accepts the loss of messages
-    std::optional<ForgetNode> forgets = {};  // if set, the change removes that node, and leaves this one as it is
-    std::uint64_t lost_incarnation = 0;      // identifies a member of `cluster` that this node must replace; 0: none
+    std::optional<ForgetNode> forgets = {};  // if set, the change removes the named node instead of changing this node
+    // The incarnation of a member of `cluster` that this node must replace; 0: none.
+    std::uint64_t lost_incarnation = 0;
     Step step = Step::checking;
-    std::uint64_t call = 0;              // the pending RPC
+    std::uint64_t call = 0;              // the id of the pending RPC
     broker::NodeDefinition peer = {};    // the member that is asked to remove this node
     bool is_peer_running = true;         // whether `peer` is running and reachable
     std::vector<NodeId> elsewhere = {};  // former peers that have since moved to other clusters
     bool is_returning = false;           // the node rejoins the cluster that it leaves, to change its node type
     bool was_serving = false;            // the broker was serving clients, and resumes after the change
-    bool gives_way = false;              // the node abandons its unused cluster for a seed's; no operator is waiting
+    bool gives_way = false;  // the node abandons its unused cluster to join a seed's cluster; no operator is waiting
   };
   // The start_app or stop_app requests that wait for the broker to reach that state. A request for the opposite state
   // cancels them, so all of them wait for the same state.
@@ -143,7 +145,7 @@ class MembershipOperations {
   void on_checked(const RpcResult& result, const MembershipView& view, MembershipEffects& effects);
   // The node whose data the current change destroys; none if the catalog does not list it.
   NodeId node_to_remove(const MembershipView& view) const;
-  // Continues with proceed(), unless the change would lose messages and the operator has not accepted that.
+  // Calls proceed(), unless the change would lose messages and the operator has not accepted that.
   void check_loss(const MembershipView& view, MembershipEffects& effects);
   void proceed(const MembershipView& view, MembershipEffects& effects);
   void forget(const MembershipView& view, MembershipEffects& effects);
@@ -164,7 +166,9 @@ class MembershipOperations {
   std::optional<Change> change_;
   std::uint64_t last_call_ = 0;
   Waiting waiting_;
-  bool may_have_left_;  // this node has asked its cluster to remove it, and was not rejected; equal to the stored flag
+  // Whether this node has asked its cluster to remove it, and was not rejected. Equals the stored
+  // NodeIdentity::may_have_left.
+  bool may_have_left_;
   bool has_asked_to_leave_ = false;  // this process, rather than an earlier one, has sent a LeaveRequest
   bool has_reported_leaving_ = false;
   bool is_decommissioned_ = false;

@@ -38,7 +38,7 @@ inline constexpr std::string_view kNotServing = "mnesia_not_running";
 
 struct JoinResponse {
   static constexpr RpcTag kTag = RpcTag::join_response;
-  std::string error;  // empty: the node is a member now
+  std::string error;  // why the request was refused; empty if the requester is now a member
   std::uint32_t node_id = 0;
   std::uint64_t generation = 0;
   std::vector<NodeInfo> nodes;
@@ -52,7 +52,7 @@ struct JoinResponse {
   }
 };
 
-// The sender leaves the cluster for good; its queues are deleted.
+// Asks the receiver to remove the sender from the cluster permanently. The sender's queues are deleted.
 struct LeaveRequest {
   static constexpr RpcTag kTag = RpcTag::leave_request;
   std::string name;
@@ -68,7 +68,7 @@ struct LeaveRequest {
 };
 struct LeaveResponse {
   static constexpr RpcTag kTag = RpcTag::leave_response;
-  std::string error;              // empty: the sender may leave
+  std::string error;              // why the request was refused; empty if the requester may leave
   bool is_other_cluster = false;  // the responder is in another cluster by now, and has removed nothing
 
   template <class Self, class Visitor>
@@ -98,11 +98,11 @@ struct QueryResponse {
   }
 };
 
-// The cluster's current members, sent to an unreachable member: all the members that it knows may have left while it
-// was away. The response is empty.
+// The cluster's current members, sent to an unreachable member because all the members that it knows may have left
+// while it was away. The response is empty.
 struct MemberList {
   static constexpr RpcTag kTag = RpcTag::member_list;
-  std::uint64_t generation = 0;  // identifies the cluster; see NodeIdentity
+  std::uint64_t generation = 0;  // the generation of the sender's Raft log, which identifies the cluster
   std::vector<NodeInfo> nodes;
 
   template <class Self, class Visitor>

@@ -28,8 +28,8 @@ class MembershipService {
   MembershipService(const NodeIdentity& identity, const broker::Catalog& catalog)
       : identity_(identity), catalog_(catalog) {}
 
-  // Handles a request. Joining and leaving change the catalog, so their replies come later. `serves`: this node serves
-  // clients. Returns the change to propose, if any.
+  // Handles another node's RPC, and returns the catalog change to propose, if any. Requests to join or leave are
+  // answered later, when that change has a result. `serves` says whether this node serves clients.
   std::optional<AdminRequest> on_request(std::uint64_t rpc_id, std::string_view request, bool serves);
   // Handles the result of an AdminRequest that on_request() returned. Returns false if the reply is for someone else.
   bool on_admin_reply(const AdminReply& answer);
@@ -42,13 +42,14 @@ class MembershipService {
  private:
   struct PendingRequest {
     std::uint64_t rpc_id = 0;
-    std::string joining_node;  // empty: the request is to leave
+    std::string joining_node;  // the name of the node that asks to join; empty if the request is to leave
     NodeId leaving_node = {};
   };
   struct PendingLeave {
     std::uint64_t rpc_id = 0;
     NodeId node;
-    Instant deadline = kNever;  // set by the next check_leaving()
+    // When to reply even if the node is still in the Raft group; set by the next check_leaving().
+    Instant deadline = kNever;
   };
 
   std::optional<AdminRequest> on(std::uint64_t rpc_id, const JoinRequest& request, bool serves);

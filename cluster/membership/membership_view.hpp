@@ -44,9 +44,9 @@ class MembershipView {
   const broker::NodeDefinition* find_running_peer() const;
   std::vector<NodeId> unreachable_peers() const;
 
-  // The reachable node on which a forced recovery loses the least: the disc node with the most current log or, if no
-  // disc node is reachable, the most current ram node. This node wins a tie. Null if no reachable node holds the
-  // definitions.
+  // Returns the reachable node on which a forced recovery loses the least: the disc node with the most current log or,
+  // if no disc node is reachable, the most current ram node. A tie goes to the local node. Null if no reachable node
+  // holds the definitions.
   const broker::NodeDefinition* most_current_node() const;
   // Returns why this node must not force a recovery, as a sentence; empty: it may.
   std::string force_boot_refusal() const;

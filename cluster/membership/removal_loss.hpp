@@ -19,8 +19,9 @@ bool is_complete_without(const broker::Catalog& catalog, const broker::QueueDefi
 std::optional<MembershipFailure> loss_by_removal(const broker::Catalog& catalog, NodeId node,
                                                  const std::set<QueueId>& empty_queues = {});
 
-// Like loss_by_removal(), for the catalog of a stopped node. `node` may have continued without the stopped node, and so
-// may hold newer messages of any durable queue that it stores.
+// Returns the `would_lose` error if removing `node` could destroy messages, judging by the catalog of a stopped node.
+// `node` may have continued without the stopped node, and so may hold newer messages of any durable queue that it
+// stores.
 std::optional<MembershipFailure> loss_by_offline_removal(const broker::Catalog& catalog, NodeId node);
 
 }  // namespace warren::cluster

@@ -17,7 +17,8 @@ namespace warren::cluster {
 
 struct RoleHandover {
   std::vector<broker::Command> commands;  // the next commands to propose; repeating them is harmless
-  // No role is left to hand over. If false while `commands` is empty, a queue is undecided or its mirrors are down.
+  // Whether the restored node has given up all its roles. If this is false while `commands` is empty, a queue needs an
+  // operator's decision or its mirrors are down.
   bool is_complete = true;
   // A queue without an in-sync mirror, which needs an operator's decision. Points into the catalog.
   const broker::QueueDefinition* undecided = nullptr;

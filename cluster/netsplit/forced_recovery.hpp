@@ -32,9 +32,9 @@ bool takes_precedence(const LogGeneration& one, const LogGeneration& other);
 struct BeginRecovery {
   bool is_by_operator = false;
 };
-// Periodic: the leader reports its generation to the peers that are not members of its Raft group. If two nodes have
-// both forced a recovery, each is the only member of its group and sends no Raft message, so neither would ever notice
-// the other one.
+// A periodic input that makes the leader report its generation to the peers outside its Raft group. If two nodes have
+// both forced a recovery, each is the only member of its group and sends no Raft message, so they would otherwise never
+// notice each other.
 struct AnnounceGeneration {
   const std::vector<broker::NodeDefinition>& peers;
 };
@@ -47,8 +47,8 @@ struct OtherGenerationSeen {
   NodeId from;
 };
 
-// Begins a new generation of the Raft log, and decides which of two generations it follows. The class
-// only requests actions through StepEffects; the controller carries them out. A recovery has four steps:
+// Begins a new generation of the Raft log, and decides which of two generations this node follows. The class only
+// requests actions through StepEffects; the controller carries them out. A recovery has four steps:
 //
 //   1. RecoveryTriggers finds that a recovery is due (`forces_recovery`), or an operator requests one.
 //   2. BeginRecovery applies the whole log as if it were committed (`commits_log`). is_pending() is true meanwhile.
@@ -82,9 +82,10 @@ class ForcedRecovery {
   bool is_by_operator() const { return is_by_operator_; }
   const LogGeneration& generation() const { return generation_; }
 
-  // Until this time, clients that the losing side of a split has disconnected may still return to their queues.
+  // The time until which clients that the losing side of a split brain has disconnected may still return to their
+  // queues.
   Instant clients_return_until() const { return clients_return_until_; }
-  // Whether a node has discarded its generation for this one, and is not listed as running yet.
+  // Whether a peer has discarded its generation to follow this node's generation, and is not listed as running yet.
   bool has_rejoining_peer() const { return !rejoining_.empty(); }
 
  private:
@@ -99,7 +100,7 @@ class ForcedRecovery {
                    StepEffects& effects);
 
   LogGeneration generation_;
-  std::uint64_t discarded_ = 0;  // the generation that this process has discarded for `generation_`; zero: none
+  std::uint64_t discarded_ = 0;  // the generation that this process has discarded in favor of `generation_`; zero: none
   std::uint64_t refused_ = 0;    // the last generation that is_outdated() has logged
   unsigned undurable_writes_ = 0;
   bool is_pending_ = false;

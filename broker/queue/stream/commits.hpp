@@ -43,9 +43,9 @@ class StreamCommits {
   // next_ticket_. The last entry equals requested_.
   Ring<Bounds> open_;
   std::uint64_t next_ticket_;
-  std::optional<Bounds> requested_;        // the bounds of the last request; none: a request is needed
+  std::optional<Bounds> requested_;        // the bounds of the last commit request; nullopt if a new request is needed
   std::optional<Offset> committed_first_;  // the last committed first offset; at most the log's first offset
-  Instant retry_at_ = kNever;              // kNever unless the last request has failed
+  Instant retry_at_ = kNever;  // when to repeat a failed commit request; kNever unless the last request has failed
 };
 
 }  // namespace warren::broker

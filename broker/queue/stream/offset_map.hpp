@@ -26,19 +26,19 @@ class OffsetMap {
   Offset first() const { return first_; }
   // The messages below this offset are durable on a majority of the members. A stored value may be too low.
   Offset committed() const { return committed_; }
-  // Requires: neither set_first() nor set_committed() ever lowers its offset.
+  // set_first() and set_committed() advance these offsets. Requires: the new offset is not lower than the current one.
   void set_first(Offset first);
   void set_committed(Offset committed) { committed_ = committed; }
 
-  // The first position after the last epoch in the map. This replica has never caught up with an owner of a later
-  // epoch, so it knows no offsets from there on. None: the map is empty.
+  // Returns the first position whose offset this replica cannot know, or nullopt if the map is empty. That position
+  // follows the last epoch in the map: this replica has never caught up with an owner of a later epoch.
   std::optional<Position> unknown_from() const;
   // The positions that are not part of the stream: retention has discarded them, or no owner known to this replica kept
   // them.
   PositionSet unused_positions() const;
-  // Builds the map for a new owner that holds the messages at `present`. Messages from committed() on are renumbered,
-  // which changes nothing for those that were in fact committed, and closes gaps among the rest. Returns the position
-  // of the next new message, which is at least `next`.
+  // Builds the map for a new owner that holds the messages at `present`. Messages from committed() on get consecutive
+  // offsets again, which closes gaps but never changes the offset of a committed message. Returns the position of the
+  // next new message, which is at least `next`.
   Position take_over(const PositionSet& present, Position next);
 
   // Returns the position for an offset, even if that message does not exist yet. An offset below first() counts as

@@ -30,7 +30,7 @@ struct ReaderStart {
 
 // Selects messages by their header x-stream-filter-value.
 struct ReaderFilter {
-  std::vector<std::string> values = {};  // sorted; empty: all messages match
+  std::vector<std::string> values = {};  // the accepted header values, sorted; if empty, all messages match
   bool matches_unfiltered = false;       // messages without the header match too
 
   bool matches(const Message& message) const;

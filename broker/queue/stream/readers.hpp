@@ -17,8 +17,8 @@ namespace warren::broker {
 // The consumers of one stream. Requires: the log and the cache outlive this object.
 class StreamReaders {
  public:
-  // `first_handle`: where consumer handles start. It must differ between successive owners of the stream, because acks
-  // meant for a former owner may still arrive.
+  // Consumer handles are numbered from `first_handle`. It must differ between successive owners of the stream, because
+  // acks meant for a former owner may still arrive.
   StreamReaders(const StreamLog& log, ChunkCache& cache, std::uint32_t first_handle)
       : log_(log), cache_(cache), last_handle_(first_handle) {}
 
@@ -39,8 +39,8 @@ class StreamReaders {
   // Tells all readers that the stream is deleted.
   void cancel_all(QueueEffects& effects) const;
 
-  // Delivers to the readers in turn, for a bounded amount of work. `knows_end`: the log's committed offset includes all
-  // confirmed messages.
+  // Delivers to the readers in turn, for a bounded amount of work. `knows_end` is true if the log's committed offset
+  // includes all confirmed messages.
   void serve(bool knows_end, const Now& now, QueueEffects& effects);
   // Whether readers are still ready to receive, so that serve() must be called again.
   bool has_work() const { return !lines_[ready].empty(); }
@@ -95,7 +95,7 @@ class StreamReaders {
   std::map<ConsumerHandle, Reader> readers_;
   // One list per state; each reader is in lines_[reader.line].
   std::array<IntrusiveList<Reader, &Reader::links>, without_credit + 1> lines_;
-  std::vector<Load> loads_;  // not empty while a reader is `loading`
+  std::vector<Load> loads_;  // the chunk reads in progress; not empty while a reader is `loading`
   std::size_t bytes_ahead_ = 0;
   Position served_end_ = 0;  // the log's readable end in the last serve()
   std::uint32_t last_handle_;

@@ -10,7 +10,7 @@ namespace warren::broker {
 
 // The state shared by the streams of one shard. Requires: it outlives the streams.
 struct StreamContext {
-  SessionRef commit_session;  // Service::stream_commits on this shard
+  SessionRef commit_session;  // the address at which this shard receives StreamCommitted events
   ChunkCache cache = {};
   ByteBuffer encoded_offsets = {};  // scratch buffer, reused across batches
   WorkBudget work = {};             // the work budget for the readers of all streams; QueueHost refills it in each step

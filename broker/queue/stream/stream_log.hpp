@@ -16,16 +16,16 @@
 
 namespace warren::broker {
 
-// A stream message's deadline field holds its arrival time plus this century. The WAL, chunks and mirrors thus carry
-// the arrival time as they carry any deadline, and the clocks of the nodes need not agree.
+// The offset (100 years) that is added to a stream message's arrival time to store it in the deadline field. The WAL,
+// chunks and mirrors thus carry the arrival time like any deadline, and the clocks of the nodes need not agree.
 inline constexpr std::int64_t kStreamDeadline_ms = std::int64_t{100} * 365 * 24 * 3600 * 1000;
 constexpr WallMs arrival_of(WallMs deadline) { return deadline - kStreamDeadline_ms; }
 
 // One piece of a stream's log, as passed to a visitor: either a message in memory or a stored chunk.
 struct LogPiece {
   PositionRange range;                       // the part of the piece within the visited range
-  const QueuedMessage* queued = nullptr;     // null if the piece is a chunk
-  const ChunkIndex::Chunk* chunk = nullptr;  // null if the piece is a message in memory
+  const QueuedMessage* queued = nullptr;     // the message in memory; null if the piece is a chunk
+  const ChunkIndex::Chunk* chunk = nullptr;  // the stored chunk; null if the piece is a message in memory
   Position first = 0;                        // the first position of the whole piece; identifies a chunk
 
   std::uint64_t messages() const { return chunk == nullptr ? 1 : chunk->live; }
@@ -58,7 +58,7 @@ class StreamLog final : public QueueMessages {
   template <class Function>
   bool visit(Position from, Position end, Function&& visit) const;
 
-  // Sum of LogPiece::body_bytes().
+  // The total body size of the log's messages, as the sum of LogPiece::body_bytes().
   std::uint64_t body_bytes() const { return body_bytes_; }
   std::size_t messages_in_memory() const { return in_memory_.size(); }
   std::size_t heap_bytes() const;
@@ -70,8 +70,8 @@ class StreamLog final : public QueueMessages {
   void append(MessageRef message, WalBypass bypass, const Now& now, QueueEffects& effects);
   // Removes the messages at from..end-1.
   void remove(Position from, Position end);
-  // Writes the offset map to the WAL and the replication records. `mirrors_have_map`: a majority of the members has
-  // caught up with this owner.
+  // Writes the offset map to the WAL and the replication records. `mirrors_have_map` is true if a majority of the
+  // members has caught up with this owner.
   void record_offsets(bool mirrors_have_map, QueueEffects& effects);
   // Adds this batch's remaining records, those not written by append() or record_offsets(), and the erased chunks to
   // `effects`.
@@ -116,10 +116,10 @@ class StreamLog final : public QueueMessages {
   std::uint64_t sum_body_bytes(Position from, Position end) const;
   void drop_from_memory(Position from, Position end);
 
-  Ring<QueuedMessage> in_memory_;          // ascending; exactly the messages that are in no stored chunk
+  Ring<QueuedMessage> in_memory_;          // all messages that are in no stored chunk, by ascending position
   std::unique_ptr<QueueStorage> storage_;  // never null; holds the offset map as it was last recorded
   OffsetMap offsets_;
-  Position next_position_;        // above all messages; its offset is at least the committed one
+  Position next_position_;        // the position of the next new message; its offset is at least the committed offset
   std::size_t memory_bytes_ = 0;  // the memory size of the messages in in_memory_
   std::uint64_t body_bytes_ = 0;
   std::size_t chunk_bytes_max_ = 0;

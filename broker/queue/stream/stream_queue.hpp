@@ -22,7 +22,8 @@ class StreamQueue final : public Queue {
 
   void step(std::span<AddressedCommand> commands, const Now& now, QueueEffects& effects) override;
   void end_batch(const Now& now, QueueEffects& effects) override;
-  void tick(const Now&, QueueEffects&) override {}  // empty: timers run in the end_batch() that follows
+  // Does nothing, because the stream's timers run in the end_batch() that follows.
+  void tick(const Now&, QueueEffects&) override {}
   Instant next_deadline() const override { return deadline_; }
   void apply_settings(const QueueSettings& settings, const Now& now, QueueEffects& effects) override;
   void on_deleted(QueueEffects& effects) override;
@@ -58,7 +59,7 @@ class StreamQueue final : public Queue {
   StreamCommits commits_;
   StreamRetention retention_;
   BatchConfirms confirms_;
-  std::unique_ptr<StreamReaders> readers_;  // null before the first command of a consumer
+  std::unique_ptr<StreamReaders> readers_;  // the stream's consumers; null until the first consumer command arrives
   Instant deadline_;                        // the next deadline, as computed by the last end_batch()
 };
 

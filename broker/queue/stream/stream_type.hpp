@@ -9,7 +9,7 @@ extern const QueueTypeInfo kStreamQueue;
 
 inline constexpr std::string_view kMaxAgeKey = "max-age";
 
-// Adds the effect of a policy to the settings from the arguments. As in RabbitMQ, the policy wins.
+// Applies a policy to the settings that were read from the stream's arguments. As in RabbitMQ, the policy wins.
 void add_stream_policy(const amqp::Table& policy, QueueSettings& settings);
 
 }  // namespace warren::broker

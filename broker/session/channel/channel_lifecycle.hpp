@@ -26,9 +26,10 @@ class ChannelLifecycle {
   // Handles the client's channel.close or, with `connection_ends`, closes the channel without a reply. If auto-delete
   // queues must be deleted first, the channel waits; call this again when the reply has arrived.
   std::optional<amqp::ProtocolError> close(Channel& channel, bool connection_ends);
-  // For a closing connection: once all channels are idle, closes those with consumers. Returns whether all are idle.
+  // Closes the channels with consumers while the connection is closing, but only if all channels are idle. Returns
+  // whether all channels are idle.
   bool close_consuming();
-  // Called when the connection is closing but a channel is not idle yet. See withhold_deliveries().
+  // Pauses the consumers (withhold_deliveries()) when the connection is closing but a channel is not idle yet.
   void on_close_waiting();
   // Sends channel.close with the error. The channel keeps its number until the client answers.
   void fail(Channel& channel, const ClientError& error);

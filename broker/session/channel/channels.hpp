@@ -1,4 +1,4 @@
-// The channels of a session, by number.
+// The channels of a session, looked up by channel number.
 #pragma once
 
 #include <algorithm>
@@ -58,7 +58,7 @@ class Channels {
   }
   void free_removed() { removed_.clear(); }
 
-  // Memory of the messages that have begun to arrive on all channels.
+  // The memory of the partly received messages on all channels.
   std::size_t incomplete_bytes() const { return incomplete_bytes_; }
   // Accounts for a content frame that does not complete its message.
   void add_incomplete(Channel& channel, const amqp::Frame& frame) {
@@ -82,7 +82,7 @@ class Channels {
     return space.first(std::min(space.size(), reader.missing_body_bytes()));
   }
 
-  // Whether no method of an open channel is waiting.
+  // Whether all open channels are idle: none has a waiting or deferred method, or a publish that is in no queue yet.
   bool idle() const {
     bool idle = true;
     for_each([&](const Channel& channel) {
@@ -110,11 +110,11 @@ class Channels {
   }
 
  private:
-  // A tree, because the client chooses the numbers and could make them collide in a FlatMap.
+  // The channels, keyed by number. This is a tree, because a client could choose numbers that collide in a FlatMap.
   std::map<ChannelNumber, std::unique_ptr<Channel>> channels_;
   std::vector<std::unique_ptr<Channel>> removed_;
   Channel* last_found_ = nullptr;
-  std::size_t incomplete_bytes_ = 0;  // the sum over channels_
+  std::size_t incomplete_bytes_ = 0;  // the memory of the partly received messages of all channels
 };
 
 }  // namespace warren::broker::session

@@ -40,9 +40,10 @@ void cancel_consumer(MethodContext& ctx, ConsumerId id);
 // methods need.
 void withhold_deliveries(MethodContext& ctx);
 
-// For a channel that closes: cancels its consumers of auto-delete queues, with `exclusive_too` also those of exclusive
-// ones. A queue that loses its last consumer replies when it is deleted, so the client can declare the name again as
-// soon as the channel is closed. Returns true if the channel waits for a reply: call again when it has arrived.
+// Cancels a closing channel's consumers of auto-delete queues. Exclusive auto-delete queues are included only if
+// `exclusive_too` is true. A queue that loses its last consumer replies when it is deleted, so the client can declare
+// the name again as soon as the channel is closed. Returns true if the channel waits for a reply: call again when it
+// has arrived.
 bool cancel_auto_delete_consumers(MethodContext& ctx, bool exclusive_too);
 
 // Handles the queue's acceptance of a consumer. Returns false if no consumer was waiting for it.

@@ -20,7 +20,7 @@ class ContentReader {
   // Starts a publish with these encoded arguments. Returns false if they cannot be decoded. Requires: method() returned
   // `complete`.
   bool begin_publish(std::string_view arguments);
-  // Handles a content header. Skips a body with more than `body_bytes_max`. `scratch` is a buffer for this call.
+  // Handles a content header. A body larger than `body_bytes_max` is skipped. `scratch` is a buffer for this call.
   Step header(std::string_view payload, const PropertyRules& rules, std::uint64_t body_bytes_max, ByteBuffer& scratch);
   // Handles a part of the body. `last`: the part completes its frame.
   Step body(std::string_view part, bool last) {
@@ -28,7 +28,7 @@ class ContentReader {
     if (step != Step::error && publish_->builder) publish_->builder.append(part);
     return step;
   }
-  // See MessageBuilder::space(); empty without an incomplete message.
+  // The allocated memory for the next body bytes of the arriving message; empty if no message is arriving.
   std::span<char> body_space() const {
     return publish_ && publish_->builder ? publish_->builder.space() : std::span<char>();
   }

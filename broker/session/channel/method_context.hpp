@@ -14,7 +14,7 @@
 
 namespace warren::broker::session {
 
-// Empty on success. Otherwise the channel or the connection closes with this error.
+// The result of a method handler: empty on success, or the error with which the channel or the connection closes.
 using MethodError = std::optional<ClientError>;
 
 struct MethodContext {
@@ -35,8 +35,8 @@ struct MethodContext {
     channel.awaiting = ChannelWait::catalog_reply;
   }
 
-  // For a method that finds its result already in the catalog: waits until the other shards have that catalog too
-  // (decision 18). Returns true if the channel now waits for ProposalReply.
+  // Makes the channel wait until all shards of this node have this shard's catalog (decision 18). Used by a method that
+  // finds its result already in the catalog. Returns true if the channel now waits for ProposalReply.
   bool awaits_other_shards() {
     if (channel.catalog_reply != ProposalOutcome::none) return false;
     if (!step.shared_revision || *step.shared_revision == step.catalog.revision()) return false;
@@ -91,7 +91,8 @@ struct MethodContext {
 
   RouteBasis route_basis() const { return step.catalog.route_basis(step.now.instant_ms); }
 
-  // Call when the client has published, got a confirm, settled a message or changed a definition.
+  // Records that a user was served, which helps to choose the winner of a split brain. Call it when the client has
+  // published, got a confirm, settled a message or changed a definition.
   void note_use() { step.has_served_user |= session.is_user; }
 
   // Records that the channel has confirms or window updates to send at the end of the step.
@@ -107,7 +108,8 @@ struct MethodContext {
   }
 
  private:
-  // Out of line, so that count() is small enough to be inlined.
+  // Starts a new statistics interval in the channel's and the vhost's counters. Out of line, so that count() is small
+  // enough to be inlined.
   [[gnu::noinline]] void enter_interval() {
     ClientCounts& all = step.counts;
     if (channel.counts == nullptr) channel.counts = std::make_unique<Tracked<MessageCounts>>(all.interval());

@@ -13,9 +13,10 @@
 
 namespace warren::broker::session {
 
-// Adds the consumer and subscribes it. The channel does not wait. Requires: `first` is partition 0.
+// Adds the consumer and subscribes it to each partition, without making the channel wait. Requires: `first` is
+// partition 0.
 void subscribe_to_partitions(MethodContext& ctx, ChannelConsumer consumer, const QueueDefinition& first);
-// Subscribes the consumer to the partitions that were added to its queue since. Does nothing for an ordinary queue.
+// Subscribes the consumer to any newly added partitions of its queue. Does nothing for an ordinary queue.
 void follow_partitions(MethodContext& ctx, ConsumerId id);
 // Calls follow_partitions() for all consumers of the channel. Cancels those that would exceed
 // limits::kPartitionSubscriptionsMax.
@@ -23,15 +24,15 @@ void follow_all_partitions(MethodContext& ctx);
 
 // Returns the subscription that basic.cancel must cancel next. If none is left, removes the consumer and returns null.
 const ChannelConsumer* next_to_cancel(MethodContext& ctx, ConsumerId first);
-// Removes a subscription: alone after its CancelOk, and otherwise together with all other subscriptions of its
-// consumer.
+// Removes a subscription to a partition. After its CancelOk only this subscription is removed; otherwise all
+// subscriptions of its consumer are removed.
 void remove_subscription(MethodContext& ctx, ConsumerId id);
 // Resets a subscription's state. Must be called before it is resubscribed, or suspended to wait for its owner.
 void reset_subscription(MethodContext& ctx, ChannelConsumer& subscription, bool is_available);
-// After a failover: claims the partition if the client still holds messages from it, so that no other consumer gets the
+// Claims the partition after a failover if the client still holds messages from it, so that no other consumer gets the
 // same keys meanwhile. Must follow the request to consume.
 void reclaim_partition(MethodContext& ctx, const ChannelConsumer& subscription);
-// Returns all held deliveries to their queues. Requires: the subscriptions are cancelled.
+// Returns the deliveries in PartitionedConsumer::held to their partitions. Requires: the subscriptions are cancelled.
 void abandon_partitions(MethodContext& ctx);
 
 // Returns true if the delivery may be written to the client now, and counts it. Otherwise takes it, to hold it or to
@@ -40,12 +41,14 @@ bool admit_delivery(MethodContext& ctx, ChannelConsumer& subscription, Delivery&
 // Accounts for an acked, rejected or requeued delivery to any consumer. Must be called before the queue is told the
 // outcome. Requires: the channel has used a partitioned queue.
 void on_delivery_ended(MethodContext& ctx, ConsumerId id, bool is_requeued);
-// Sends held deliveries while the limits allow it. Requires: the channel has used a partitioned queue.
+// Sends the deliveries in PartitionedConsumer::held to the client while the prefetch limits allow it. Requires: the
+// channel has used a partitioned queue.
 void release_held(MethodContext& ctx);
 // Called when the partition has confirmed a pause, so that no delivery is in transit. Returns the refused deliveries to
 // the partition, and resumes the subscription.
 void on_subscription_paused(MethodContext& ctx, ChannelConsumer& subscription);
-// Called when a partition has announced its active consumer. Updates the shares, and makes the next claim.
+// Called when a partition has announced its active consumer. Updates the consumer's Shares, and claims another
+// partition if that spreads the partitions better.
 void on_active_consumer(MethodContext& ctx, const ActiveConsumer& announced);
 
 }  // namespace warren::broker::session

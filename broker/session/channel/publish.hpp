@@ -25,9 +25,9 @@ namespace warren::broker::session {
 
 // Properties that affect routing or are invalid. Most messages have none.
 struct PublishExtras {
-  std::vector<std::string> extra_keys;  // CC and BCC
+  std::vector<std::string> extra_keys;  // the routing keys from the CC and BCC headers
   std::size_t permitted_keys = 0;       // number of extra_keys that have passed the topic permission check
-  std::optional<ClientError> error;     // an invalid property, reported when the order of checks requires it
+  std::optional<ClientError> error;     // the error for an invalid property, kept until the earlier checks have passed
   bool is_undecodable = false;
 
   bool has_unchecked_keys() const { return permitted_keys < extra_keys.size(); }
@@ -43,18 +43,20 @@ struct PublishExtras {
 struct CachedRoute {
   CatalogVersion catalog_version;
   Instant checked_until = kNever;  // when the grants of a remote backend expire
-  ExchangeId checked_exchange;     // the exchange for which write permission was checked, for any routing key
+  ExchangeId checked_exchange;  // the exchange that passed the write permission check, which holds for any routing key
   RouteTargets targets;
-  Tracked<MessageCounts>* exchange_counts = nullptr;  // null: no route is cached
+  Tracked<MessageCounts>* exchange_counts = nullptr;  // the exchange's message counters; null if no route is cached
 };
 
 // A publish that is being received. The channel reuses the object for its next publish.
 struct IncomingPublish {
   ByteBuffer arguments;  // the encoded arguments of basic.publish; `method` points into them
   amqp::BasicPublish method;
-  MessageBuilder builder;  // empty if the body is too large
-  MessageRef held;         // replaces `builder` while the message waits for room in ProvisionalRoutes
-  // Set if the definitions were stale when the search for its route began; see RoutingExtras::choices.
+  MessageBuilder builder;  // assembles the message; empty if the body is too large
+  // The finished message while it waits for room in ProvisionalRoutes. It replaces `builder` meanwhile.
+  MessageRef held;
+  // The exchanges that have chosen one binding for this message, and must not choose again when it is rerouted
+  // (RoutingExtras::choices). Set only if the definitions were stale when routing began.
   std::optional<std::vector<ExchangeId>> choices;
   std::uint64_t body_bytes = 0;
   std::size_t incomplete_bytes = 0;  // memory of the message until its last byte arrives; then 0

@@ -18,18 +18,20 @@ struct PropertyRules {
   std::string_view user;
   bool impersonator = false;
   std::string_view reply_address;  // address of the channel's direct reply-to consumer; empty if there is none
-  const SessionSettings* adds_headers = nullptr;  // supplies arrival_headers; null: no headers are added
+  // The settings whose arrival_headers are added to the message; null: none are added.
+  const SessionSettings* adds_headers = nullptr;
   WallMs now_ms = 0;
 };
 
 struct PreparedProperties {
-  std::string_view raw;  // the given bytes, or a view into the scratch buffer
+  std::string_view raw;  // the encoded properties: the original bytes, or a view into the scratch buffer
   MessageTraits traits;
-  std::unique_ptr<PublishExtras> extras;  // null for most messages
+  std::unique_ptr<PublishExtras> extras;  // the CC and BCC keys and any property error; null for most messages
 };
 
-// Checks encoded properties (flags and values). Stores errors in `extras`, because they are reported only after the
-// exchange was found. Requires: both buffers outlive the use of the result.
+// Checks encoded properties (flags and values), and rewrites them into `scratch` if necessary. Errors are stored in the
+// result's `extras`, because they are reported only after the exchange was found. Requires: `raw` and `scratch` outlive
+// the use of the result.
 PreparedProperties prepare_properties(std::string_view raw, const PropertyRules& rules, ByteBuffer& scratch);
 
 }  // namespace warren::broker::session

@@ -22,12 +22,13 @@ struct BufferedPublish {
   MessageRef message;
   std::vector<QueueRef> queues;
   std::vector<ExchangeId> history_exchanges = {};  // exchanges that store the message for later bindings
-  bool is_returnable = false;                      // mandatory: returned at commit if no queue gets it
+  bool is_returnable = false;  // the publish is mandatory, so it is returned at commit if it reaches no queue
   RouteBasis route = {};
-  std::shared_ptr<ProvisionalRoute> provisional = {};  // null: `queues` is the final route
+  // Set if the message must be routed again because the definitions may be stale; if null, `queues` is final.
+  std::shared_ptr<ProvisionalRoute> provisional = {};
 
-  // The work of committing this publish, including that of a queue. It depends on the size, because everything that a
-  // step commits becomes one WAL batch.
+  // The cost of committing this publish, including the queue's work, in units of WorkBudget. It grows with the message
+  // size, because everything that a step commits becomes one WAL batch.
   std::uint64_t commit_units() const {
     constexpr std::uint64_t kFixedUnits = 50, kBytesPerUnit = 64;
     return kFixedUnits + message->footprint_bytes() / kBytesPerUnit;

@@ -18,16 +18,16 @@ struct UnackedDelivery {
   QueueRef queue;
   Position position = 0;
   Instant delivered_ms = 0;
-  ConsumerId consumer;      // none: delivered by basic.get
-  bool unacked = true;      // false: acked or rejected, to be removed
+  ConsumerId consumer;      // the consumer that received the delivery; none for basic.get
+  bool unacked = true;      // false once the delivery is acked or rejected; the entry is removed later
   bool buffered = false;    // acked or rejected in an open transaction
-  bool queue_gone = false;  // the queue or its epoch is lost, so it gets no ack
-  // A copy of ChannelConsumer::ack_limit_ms, because a delivery may outlive its consumer.
+  bool queue_gone = false;  // the delivering queue is gone or has a new epoch, so no ack is sent to it
+  // The consumer's own x-consumer-timeout, or 0. It is copied here because a delivery may outlive its consumer.
   std::uint32_t ack_limit_ms = 0;
 };
 
-// Entries are in the order of their tags. Acked entries in the middle are removed once they outnumber the unacked ones,
-// so that one old unacked delivery does not keep the memory of all later ones.
+// A channel's unacked deliveries, in the order of their delivery tags. Acked entries in the middle are removed once
+// they outnumber the unacked ones, so that one old unacked delivery does not keep the memory of all later ones.
 class UnackedDeliveries {
  public:
   std::size_t size() const { return unacked_; }
@@ -82,8 +82,8 @@ class UnackedDeliveries {
   void for_each_ackable(std::uint64_t tag, Visit&& visit) {
     for_each_ackable(tag, visit, [] { return false; });
   }
-  // Like the overload above, but stops before a delivery if enough() is true. Returns whether all deliveries were
-  // visited.
+  // Calls visit(entry) for each ackable delivery up to `tag` (0 means all), but stops before a delivery if enough() is
+  // true. Returns whether all deliveries were visited.
   template <class Visit, class Enough>
   bool for_each_ackable(std::uint64_t tag, Visit&& visit, Enough&& enough) {
     for (std::size_t i = first_index_from(first_ackable_); i < entries_.size(); ++i) {
@@ -104,7 +104,8 @@ class UnackedDeliveries {
     first_ackable_ = std::min(first_ackable_, entry.tag);
   }
 
-  // Calls visit(entry) for each unacked delivery up to `tag`, oldest first, also for buffered ones; 0 means all.
+  // Calls visit(entry) for each unacked delivery up to `tag` (0 means all), oldest first. Includes the deliveries that
+  // an open transaction has acked.
   template <class Visit>
   void for_each_up_to(std::uint64_t tag, Visit&& visit) {
     for (std::size_t i = 0; i < entries_.size(); ++i) {

@@ -15,7 +15,7 @@ struct ConfirmFrame {
   std::uint64_t tag = 0;
   bool multiple = false;
   bool rejected = false;
-  std::uint32_t publishes = 1;  // number of publishes that this frame is the first to cover
+  std::uint32_t publishes = 1;  // the number of publishes that this frame newly confirms or rejects
 };
 
 // A publish may go to several queues, and the client gets one answer when all of them have answered: a nack if any has
@@ -30,8 +30,9 @@ struct ConfirmFrame {
 // sent to the next owner (docs/internals/failover.md).
 class UnconfirmedPublishes {
  public:
-  // Adds a publish to `queues` queues; with 0 it is complete at once. `rejected`: the publish also has an unavailable
-  // queue. Returns its sequence number, from 1.
+  // Adds a publish that awaits answers from `queues` queues, and returns its sequence number, which counts from 1. With
+  // 0 queues the publish is complete at once. `rejected`: it must be nacked, because another of its queues is
+  // unavailable.
   std::uint64_t add(std::uint32_t queues, bool rejected = false) {
     entries_.push_back({queues, queues == 0 ? State::complete : State::open, rejected});
     if (queues == 0) {
@@ -46,20 +47,21 @@ class UnconfirmedPublishes {
   // Records that the last publish went to queues on another node. The publish is rejected if that node is lost before
   // it is complete.
   void expect_from(NodeId node) { expect_from(node, first_ + entries_.size() - 1); }
-  // Records that the last publish is numbered for all its queues, so that the resender answers it whichever node is
-  // lost.
+  // Records that the last publish has a producer's sequence number for all its queues. The resender repeats such a
+  // publish after a failover, so the loss of a node does not reject it.
   void expect_from_resender() { entries_[entries_.size() - 1].is_numbered = true; }
-  // Adds queues to an earlier publish. Returns false if the publish is no longer open. Otherwise expect_from() must
-  // follow for their nodes, unless `are_numbered`.
+  // Adds queues to the earlier publish with sequence number `number`. Returns false if that publish is already
+  // complete. Otherwise the caller must call expect_from() for the queues' nodes, unless `are_numbered` says that the
+  // resender covers them.
   bool add_queues(std::uint64_t number, std::uint32_t queues, bool rejected, bool are_numbered);
   void expect_from(NodeId node, std::uint64_t number);
-  // Called when a queue has moved, and its former owner forwards the publishes that were on their way. So the open
-  // publishes to `from` now depend on `to` as well, and the loss of either node rejects them. `from` is none if the
-  // former owner is this node, whose publishes have no ranges; then all open ones are affected.
+  // Makes the open publishes to node `from` depend on node `to` as well, so that the loss of either node rejects them.
+  // Called when a queue has moved, and its former owner forwards the publishes in transit. If the former owner is this
+  // node, `from` is none and all open publishes are affected.
   void move_to_owner(NodeId from, NodeId to);
   // Rejects the open publishes that depend on a node that will no longer answer.
   void reject_from_node(NodeId node);
-  // Rejects the open publishes that depend on the node only because of move_to_owner().
+  // Rejects the open publishes that a queue's former owner may have forwarded to this node (see move_to_owner()).
   void reject_moved_to(NodeId node);
 
   // Records that one queue confirmed or rejected the publishes first..last. Ignores publishes that are not open, for
@@ -91,10 +93,10 @@ class UnconfirmedPublishes {
     bool is_numbered = false;
   };
 
-  // The publishes first..last, which may depend on one node. A range may cover too many, which at worst nacks a publish
-  // without need.
+  // A range of publishes, first..last, that may await confirms from one node. The range may cover too many, which at
+  // worst nacks a publish without need.
   struct NodePublishes {
-    NodeId node;  // none: the node is lost
+    NodeId node;  // the node that owes the confirms; none once that node is lost
     std::uint64_t first;
     std::uint64_t last;
     bool is_moved = false;  // the range was added by move_to_owner()
@@ -106,7 +108,7 @@ class UnconfirmedPublishes {
   void flush_beyond(std::vector<ConfirmFrame>& frames);
 
   Ring<Entry> entries_;
-  Ring<NodePublishes> ranges_;         // empty while all queues are on this node
+  Ring<NodePublishes> ranges_;         // the publishes that depend on other nodes; empty while all queues are local
   std::uint64_t first_ = 1;            // sequence number of entries_[0]
   std::uint64_t completed_first_ = 0;  // lowest number completed since the last flush; 0: none
   std::uint64_t completed_last_ = 0;   // highest number completed since the last flush

@@ -18,14 +18,14 @@ std::optional<std::string> check_connections(const SessionState& session, const 
 // Checks the channel limits. Requires: count_channels() was called since the last change of the session's channels.
 std::optional<std::string> check_channels(const SessionState& session, const SessionContext& context);
 
-// Returns why the channels and consumers of the session must not take this much more memory, or nullopt if they may. No
-// alarm could free that memory, so it is limited in advance (decision 57).
+// Returns why the session's channels and consumers must not grow by `more_bytes`, or nullopt if they may. No alarm
+// could free that memory, so it is limited in advance (decision 57).
 std::optional<std::string> check_channel_memory(const SessionState& session, std::size_t more_bytes,
                                                 const SessionContext& context);
-// An estimate of the memory of a consumer, or of its subscription to a partition, in its channel and in its queue.
+// Estimates the memory that one consumer, or one subscription to a partition, takes in its channel and its queue.
 std::size_t consumer_footprint_bytes(std::string_view tag, const amqp::Table& arguments);
 
-// Reports the number of channels that the session has now, and their memory.
+// Reports the session's current number of channels, and their memory, to the shard's ConnectionCounts.
 void count_channels(SessionState& session, std::size_t channels, const SessionContext& context);
 
 }  // namespace warren::broker::session

@@ -10,13 +10,14 @@
 
 namespace warren::broker::session {
 
-// Returns the consumer timeout for a queue, or 0 if there is none. The smaller of x-consumer-timeout and the policy's
-// value replaces the node's limit, even if it is longer. `of_consumer_ms` (see ConsumerArguments) overrides all of
-// them.
+// Returns the consumer timeout for a queue, or 0 if there is none. The consumer's own x-consumer-timeout
+// (`of_consumer_ms`, unless 0) takes precedence. Next comes the smaller of the queue's argument and its policy's value,
+// and last the node's limit (`of_node_ms`).
 std::int64_t ack_limit_ms(QueueId queue, const Catalog& catalog, std::int64_t of_node_ms,
                           std::uint32_t of_consumer_ms = 0);
 
-// One check of a connection's unacked deliveries. It looks up the limit of each queue only once.
+// Checks a connection's unacked deliveries against the consumer timeout, at one point in time. It looks up the limit of
+// each queue only once.
 class AckDeadlines {
  public:
   // Requires: the catalog outlives this object, and does not change meanwhile.

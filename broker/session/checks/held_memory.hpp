@@ -17,14 +17,16 @@ struct Channel;
 // Whether the channel must get no further messages that need an ack, until its connection has acknowledged some.
 bool is_at_unacked_limit(const SessionState& session, const Channel& channel, const SessionContext& context);
 
-// Whether the unsent output exceeds the connection's part of its vhost's share. Requires: has_long_output().
+// Whether the connection's unsent output exceeds its part of the vhost's output memory limit. Requires:
+// has_long_output().
 bool exceeds_output_share(const SessionState& session, const SessionContext& context);
-// Whether the connection has enough unsent output to count against its vhost's share. Less output is normal.
+// Whether the connection's unsent output is unusually large, and so counts against the vhost's output memory limit.
 inline bool has_long_output(const SessionState& session) {
   return session.pending_output_bytes() > 2 * limits::kOutputHighWaterBytes;
 }
 
-// Reports what the connection holds to ConnectionCounts. Call it at the end of each step of the session.
+// Reports the memory of the connection's unacked deliveries and unsent output to ConnectionCounts. Call it at the end
+// of each step of the session.
 void count_held_memory(SessionState& session, const SessionContext& context);
 // Undoes count_held_memory() when the session leaves its shard.
 void uncount_held_memory(SessionState& session, ConnectionCounts& counts);

@@ -19,7 +19,7 @@ constexpr bool is_locator(std::string_view text) {
   return text == kClientLocal || text == kMinMasters || text == kRandomNode;
 }
 
-// Returns the locator for a name. RabbitMQ's newer names map to the strategy that balances queues.
+// Translates a locator name: RabbitMQ's newer "balanced" and "least-leaders" become min-masters; others are unchanged.
 constexpr std::string_view locator_named(std::string_view name) {
   return name == "balanced" || name == "least-leaders" ? kMinMasters : name;
 }

@@ -41,11 +41,12 @@ MethodError on(MethodContext& ctx, const amqp::TxSelect& method);
 MethodError on(MethodContext& ctx, const amqp::TxCommit& method);
 MethodError on(MethodContext& ctx, const amqp::TxRollback& method);
 
-// Handles a publish with complete content. Takes `incoming` if the publish must wait.
+// Handles a publish whose content is complete. Takes ownership of `incoming` if the publish must wait.
 MethodError on_publish(MethodContext& ctx, std::unique_ptr<IncomingPublish>& incoming);
 // Continues the publish that waits for the session's next turn.
 MethodError resume_publish(MethodContext& ctx);
-// Sends a publish of this channel to its new queues, and answers it if its route is final.
+// Sends a rerouted publish of this channel to its additional queues. Once the route is final, the publish can be
+// confirmed or returned.
 void on_rerouted(MethodContext& ctx, const Rerouted& rerouted);
 MethodError resume_commit(MethodContext& ctx);
 // Continues an ack, nack or recover of more deliveries than one step can process (Channel::multiple_ack).
@@ -67,7 +68,8 @@ MethodError on_reply_consumer_status(MethodContext& ctx, const ReplyConsumerStat
 void on_delivery(MethodContext& ctx, Delivery& delivery);
 // Sends a delivery that the prefetch limits allow.
 void write_delivery(MethodContext& ctx, ChannelConsumer& consumer, const Delivery& delivery);
-// Returns the message's properties, with the counter as a header if there is one. Valid until the next call.
+// Returns the message's encoded properties for a delivery, with `counter` added as the header that `kind` selects, if
+// any. Valid until the next call.
 std::string_view delivered_properties(MethodContext& ctx, const Message& message, CounterKind kind,
                                       std::uint64_t counter);
 // Records that a queue has confirmed or rejected these publishes. Their confirms are sent at the end of the step.
@@ -82,23 +84,25 @@ void send_consumer_cancels(MethodContext& ctx);
 // ---- lost nodes and owner changes ----
 
 // Handles the loss of a node. Consumers of its queues are resubscribed if the queue still exists, now or when its owner
-// returns, and cancelled otherwise. Its deliveries cannot be acked any more; its unconfirmed publishes are rejected.
-// Returns whether the channel waits for a reply of the node: call retry_request() then.
+// returns, and cancelled otherwise. The node's deliveries cannot be acked any more, and unconfirmed publishes to it are
+// rejected. Returns true if the channel waits for a reply from the node; the caller must then call retry_request().
 bool handle_node_down(MethodContext& ctx, const NodeLoss& lost);
 // Rejects the publishes that queues on the node have not confirmed.
 void reject_unconfirmed(MethodContext& ctx, NodeId node);
 // Resubscribes or cancels the consumers that wait for the node, or lets them wait longer.
 void resume_consumers(MethodContext& ctx, const NodeLoss& found);
-// Rejects the open publishes that a previous owner may have forwarded to the node. handle_node_down() covers those that
-// this node sent to it.
+// Rejects the unconfirmed publishes that a queue's previous owner may have forwarded to `node`. handle_node_down()
+// covers the publishes that were sent to `node` directly.
 void reject_forwarded_to(MethodContext& ctx, NodeId node);
-// Rejects publishes to the previous owners: they may have forwarded them to owners that are unknown here and gone.
+// Rejects the unconfirmed publishes to the previous owners in `moves`. Those owners may have forwarded the publishes to
+// nodes that this node does not know about, and that have since failed.
 void reject_from_former_owners(MethodContext& ctx, std::span<const OwnerChanged> moves);
-// Handles new epochs of queues. Resubscribes their consumers, and lets either owner confirm after a transfer. Returns
-// whether the channel waits for a reply of an older epoch: call retry_request() then.
+// Handles new epochs of queues: resubscribes their consumers and, after a transfer, accepts confirms from both the old
+// and the new owner. Returns true if the channel waits for a reply from an older epoch; the caller must then call
+// retry_request().
 bool handle_owner_changes(MethodContext& ctx, std::span<const OwnerChanged> moves);
-// Called when the awaited reply will not arrive. Sends the request to the queue's current owner, or completes the
-// method if there is none.
+// Repeats the channel's pending request when its reply will not arrive. Sends it to the queue's current owner, or
+// completes the method if the queue has no owner.
 MethodError retry_request(MethodContext& ctx, const NodeLoss& lost);
 
 // ---- shared by the handlers ----
@@ -113,15 +117,15 @@ void abandon_channel(MethodContext& ctx);
 // Replies to tx.commit once all its publishes are confirmed or rejected. Fails if a queue has rejected one of them.
 MethodError finish_commit(MethodContext& ctx);
 
-// For a channel that closes during a commit: processes the remaining acks unless they are deferred, and passes the
-// remaining publishes to the shard.
+// Finishes a tx.commit whose channel is closing. Processes the remaining acks unless they must wait for confirms, and
+// passes the remaining publishes to the shard.
 void detach_commit(MethodContext& ctx);
 // Drops buffered publishes, and makes deliveries with a buffered ack unacked again. Requires: the channel has a
 // transaction.
 void discard_transaction(MethodContext& ctx);
 
-// Sends the window updates that are due, unless the client is slow to read. Returns false if it must be called again
-// at the end of the next step.
+// Sends the due flow-control window updates to the consumers' queues, unless the client is slow to read. Returns false
+// if it must be called again at the end of the next step.
 bool send_window_updates(MethodContext& ctx);
 
 // Builds the request for a basic.get from this queue or partition. A replicated queue is always asked for a message
@@ -136,7 +140,7 @@ inline Get get_request(const MethodContext& ctx, const QueueDefinition& queue, b
 // meanwhile. The handler runs again when the probe is answered, or the node is missing.
 void request_removal(MethodContext& ctx, const QueueDefinition& queue, QueueCommand request);
 
-// Executes acks that a transaction has buffered, or that were parked.
+// Executes acks that were buffered by a transaction, or postponed in Channel::parked_acks.
 void ack_buffered(MethodContext& ctx, const BufferedAck& buffered);
 // Discards buffered or parked acks, so that their deliveries are unacked again.
 void undo_acks(MethodContext& ctx, Ring<BufferedAck>& acks);
@@ -144,7 +148,7 @@ void undo_acks(MethodContext& ctx, Ring<BufferedAck>& acks);
 // Requeues all unacked deliveries of the channel. Requires: the channel has no consumers.
 void requeue_all(MethodContext& ctx);
 
-// Resumes waiting consumers when the channel is below its shared limit (channel/shared_prefetch).
+// Resumes waiting consumers when the channel is below its shared prefetch limit (channel/shared_prefetch).
 void update_pauses(MethodContext& ctx);
 
 // Sends a message with its content to the client. Requires: the caller has sent the method that announces it.
@@ -159,15 +163,16 @@ void write_confirms(MethodContext& ctx);
 // Sends basic.return with the content, after the confirms of earlier publishes.
 void return_unroutable(MethodContext& ctx, const MessageRef& message);
 
-// Returns the sequence number of a publish that waits for these targets. `is_withheld`: it also waits for its final
-// route.
+// Adds a publish to `confirms`, to wait for the queues in `targets`, and returns its sequence number. If `is_withheld`,
+// the confirm also waits until the route is final.
 std::uint64_t expect_confirms(MethodContext& ctx, UnconfirmedPublishes& confirms, const RouteTargets& targets,
                               bool is_withheld = false);
 
-// Hands a publish of this channel over to the shard, which will route it again.
+// Passes a publish that was routed with possibly stale definitions to the shard, which will route it again.
 void keep_provisional(MethodContext& ctx, ProvisionalRoute route);
 
-// Sends the message to the queues. Sequence 0: no confirm is requested.
+// Sends the message to the queues. `sequence` is the publish's confirm sequence number, or 0 if no confirm is
+// requested.
 void enqueue(MethodContext& ctx, MessageRef message, std::span<const QueueRef> queues, std::uint64_t sequence,
              RouteBasis route);
 

@@ -15,13 +15,13 @@ inline constexpr std::string_view kReplyQueueName = "amq.rabbitmq.reply-to";
 // Removes carriage returns and line feeds, as RabbitMQ does when a name is declared, deleted or bound.
 std::string clean_name(std::string_view name);
 
-// Returns the name, or if it is empty the queue last declared on the channel. Fails with 404 if there is none.
+// Returns `name` or, if it is empty, the name of the channel's last declared queue. Fails with 404 if there is none.
 Result<std::string, ClientError> queue_name_or_last(const MethodContext& ctx, std::string_view name);
 
 // Returns the 405 error for a queue that is exclusive to another connection.
 ClientError queue_locked_error(std::string_view queue, std::string_view vhost);
 
-// Returns `prefix` and 22 random characters of the URL-safe base64 alphabet.
+// Returns `prefix` followed by 22 random characters of the URL-safe base64 alphabet.
 std::string generate_name(std::string_view prefix, SecureRng& secrets);
 
 // The address of a channel's direct reply-to consumer. Clients cannot guess it because of the secret.
@@ -31,7 +31,7 @@ struct ReplyAddress {
   std::uint64_t secret = 0;
 };
 std::string print_reply_address(const ReplyAddress& address);
-// Parses a direct reply-to address. Returns nullopt if the name is not one.
+// Parses a direct reply-to address. Returns nullopt if `name` is not such an address.
 std::optional<ReplyAddress> read_reply_address(std::string_view name);
 
 // Returns the address of this channel's direct reply-to consumer, or an empty string.

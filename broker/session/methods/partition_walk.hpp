@@ -24,29 +24,31 @@ enum class PartitionDelay : std::uint8_t {
   unavailable,   // a partition is down or cannot serve
 };
 
-// Counts the available partitions. Returns none while the channel waits for one. Like all functions here, it requires
-// that `first` is partition 0.
+// Counts the ready messages and consumers of the available partitions. Returns nullopt while the channel waits for a
+// partition's reply. All functions in this file require that `first` is partition 0.
 std::optional<PartitionTotals> count_partitions(MethodContext& ctx, const QueueDefinition& first);
-// Like count_partitions(), but the totals are never incomplete.
+// Counts the ready messages and consumers of all partitions. Returns the reason for the delay instead of incomplete
+// totals.
 Result<PartitionTotals, PartitionDelay> count_every_partition(MethodContext& ctx, const QueueDefinition& first);
-// Purges the partitions. Returns none while the channel waits for one, and then the removed messages as `ready`.
+// Purges the partitions. Returns nullopt while the channel waits for a partition's reply, and finally the number of
+// removed messages in `ready`.
 std::optional<PartitionTotals> purge_partitions(MethodContext& ctx, const QueueDefinition& first);
-// Asks each partition to agree to a deletion with conditions. A refusal ends the method. The result is for
-// DeleteQueue::agreed_under. Requires: all owners are up.
+// Asks each partition to agree to a queue.delete with if-unused or if-empty. A refusal ends the method. Once all have
+// agreed, returns the value for DeleteQueue::agreed_under. Requires: all owners are up.
 std::optional<std::uint64_t> collect_agreements(MethodContext& ctx, const QueueDefinition& first,
                                                 const Delete& request);
 // Whether collect_agreements() has begun for this queue.
 bool is_collecting_agreements(const Channel& channel, const QueueDefinition& first);
 
-// Tries basic.get on each partition that contains messages. Returns none if every partition has answered, and none of
-// them delivers a message.
+// Tries basic.get on each partition that contains messages. Returns the reason why there is no result yet, or nullopt
+// if every partition has answered without delivering a message.
 std::optional<PartitionDelay> get_from_partitions(MethodContext& ctx, const QueueDefinition& first, bool no_ack);
 
-// Returns the outcome of a method that is delayed for this reason. For an unresponsive partition, the error makes the
-// method wait, and run again at short intervals.
+// Returns the handler's result for a method that `delay` prevents from finishing. For an unresponsive partition, the
+// result is an error that makes the method wait, and run again at short intervals.
 MethodError outcome_of_delay(MethodContext& ctx, const QueueDefinition& first, PartitionDelay delay);
 
-// Whether one of these functions has sent the pending request.
+// Whether the channel's pending request belongs to a PartitionWalk.
 inline bool is_walking(const Channel& channel) {
   return channel.partitions != nullptr && channel.partitions->walk &&
          channel.partitions->walk->asked_queue == channel.pending_request.queue.id;

@@ -10,7 +10,7 @@
 namespace warren::broker::session {
 
 bool is_vhost_traced(const MethodContext& ctx);
-// Whether the vhost of the session is traced. Costs one comparison while no vhost is.
+// Whether firehose tracing is on for the session's vhost. Costs only one comparison while no vhost is traced.
 inline bool is_traced(const MethodContext& ctx) {
   return ctx.step.catalog.tenants().has_traced_vhost() && is_vhost_traced(ctx);
 }

@@ -22,18 +22,20 @@ namespace warren::broker::session {
 // Runs the handler of a method frame for the first time. Requires: the payload contains a method id, and the channel
 // waits for nothing.
 MethodError start_method(MethodContext& ctx, std::string_view payload);
-// Runs the handler of the waiting method again. Requires: Channel::awaiting was reset, as for the functions below.
+// Runs the handler of the waiting method again. Requires: Channel::awaiting was reset; on_proposal_reply() and
+// on_queue_reply() require that too.
 MethodError retry_method(MethodContext& ctx);
 
-// Fails the method with the controller's error, or retries it.
+// Continues the waiting method with the controller's reply: fails it with the reply's error, or runs its handler again.
 MethodError on_proposal_reply(MethodContext& ctx, ProposalReply& reply);
 // Continues the waiting method with a queue's reply. Requires: is_awaited() was true for the event.
 MethodError on_queue_reply(MethodContext& ctx, QueueEvent& event);
 
 // Whether the event is the reply that the channel waits for.
 bool is_awaited(const Channel& channel, const QueueEvent& event);
-// Whether the event completes the method even if it comes from a former owner. That is the case for a new no-ack
-// consumer: the deliveries after the reply may be the last copies of their messages, and must follow basic.consume-ok.
+// Whether the event completes the waiting method even if it comes from the queue's former owner. That is the case for a
+// new no-ack consumer: the deliveries after the reply may be the last copies of their messages, and must follow
+// basic.consume-ok.
 bool takes_late_reply(const Channel& channel, const QueueEvent& event);
 
 }  // namespace warren::broker::session

@@ -9,11 +9,11 @@
 
 namespace warren::broker::session {
 
-// The next owner would deliver a message again whose ack the former one had not replicated. AMQP allows that, but it
-// can be avoided: the channel keeps its last acks, and repeats them to the new owner (repeat_acks()).
+// A channel's latest acks, which it repeats to a quorum queue's new owner (repeat_acks()). Otherwise that owner would
+// redeliver messages whose acks the former owner had not replicated. AMQP allows that, but it can be avoided.
 //
-// An owner delivers a further message in the place of an acked one only when its mirrors have received the ack. So a
-// consumer loses at most as many acks as its prefetch limit, and that many ranges are enough.
+// An owner refills a consumer's prefetch only when its mirrors have received the ack. So a consumer loses at most as
+// many acks as its prefetch limit, and that many ranges are enough.
 //
 // The acks that the session sends for a basic.get with no-ack are kept here too, also those to a mirrored classic
 // queue. They are not repeated there, but show that the client has already received the message (ack_for_client()).
@@ -22,7 +22,7 @@ struct RecentAcks {
   static constexpr std::size_t kRangesMax = 1024;
 
   struct Range {
-    QueueRef queue;  // with the last epoch to which it was sent
+    QueueRef queue;  // the queue, with the last epoch to which these acks were sent
     Position first = 0;
     Position last = 0;
     AckOutcome outcome = AckOutcome::acked;  // `acked` or `rejected`: both are final, and so can be repeated

@@ -16,17 +16,18 @@ inline bool keeps_deliveries(const QueueDefinition& queue) {
   return queue.type == QueueType::quorum && !queue.mirrors.empty();
 }
 
-// Makes room for the acks of a consumer with this prefetch limit (0: none), if the queue is a quorum queue.
+// Enlarges Channel::recent_acks for a consumer with this prefetch limit (0: no limit), if the queue is a quorum queue.
 void expect_acks(MethodContext& ctx, const QueueDefinition& queue, std::uint16_t prefetch);
 // Remembers an ack, to repeat it after a failover. Requires: Channel::recent_acks is not null.
 void remember_ack(MethodContext& ctx, const RecentAcks::Range& acked);
-// Acks a message of a replicated queue, of any type, for a client whose basic.get has no-ack (see get_request()).
-// Returns false if the client has already received the message: the new owner of a classic queue takes no acks for the
-// former one, and offers it again.
+// Acks a message of any replicated queue on behalf of a client whose basic.get has no-ack (see get_request()). Returns
+// false if the client has already received the message. That happens because a classic queue's new owner ignores acks
+// meant for the former owner, and offers the message again.
 bool ack_for_client(MethodContext& ctx, const GetReply& got);
 
-// These functions send the channel's recent acks and its reclaims, once to each new epoch. The acks must precede the
-// new subscriptions, and the reclaims must follow them.
+// repeat_acks() sends the channel's recent acks to the new owners of its quorum queues, and reclaim_deliveries() tells
+// them which deliveries the client still holds. Each does so once per epoch. The acks must precede the new
+// subscriptions, and the reclaims must follow them.
 void repeat_acks(MethodContext& ctx);
 void reclaim_deliveries(MethodContext& ctx);
 

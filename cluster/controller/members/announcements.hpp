@@ -19,7 +19,7 @@ struct ServeClients {
 // This process was stalled, and other nodes may have taken over its queues meanwhile. The node proposes a log entry to
 // catch up. Its queues pause until that entry is applied, or until a short timeout if there is no leader.
 struct ProcessStalled {};
-// Something has changed that may allow or require this node to propose NodeUp, so the conditions are checked again.
+// Makes the node check again whether to propose NodeUp, because something relevant has changed.
 struct AnnounceAgain {
   bool at_once = false;  // skip the minimum interval since the previous NodeUp
 };
@@ -52,14 +52,15 @@ class Announcements {
   // Call it when this node's proposal `seq` has been applied to the catalog.
   void on_applied(ProposalSeq seq);
 
-  // Returns the proposal if it may be made now, and otherwise holds it for take_admitted(). NodeUp deletes everything
-  // that belongs to an earlier process, so on a single node, other proposals wait until its NodeUp is applied.
+  // Returns the proposal if it may be made now, and otherwise holds it for take_admitted(). In a single-node cluster,
+  // proposals wait until the node's NodeUp is applied, because NodeUp deletes everything that belongs to an earlier
+  // process.
   std::optional<broker::CatalogProposal> admit(broker::CatalogProposal proposal, const ClusterView& view);
   std::vector<broker::CatalogProposal> take_admitted(const ClusterView& view);
 
-  // Records that this node holds messages from queue epochs up to `up_to`, assigned in a Raft log that it has
-  // discarded. The next NodeUp makes the catalog continue above that epoch, so that no new message reuses one of their
-  // positions.
+  // Records that this node holds messages from queue epochs up to `up_to`, which a discarded Raft log had assigned. The
+  // next NodeUp makes the catalog assign only higher epochs, so that no new message reuses the position of such a
+  // message.
   void report_epochs(Epoch up_to) { unreported_epochs_ = std::max(unreported_epochs_, up_to); }
   // The highest epoch passed to report_epochs() that the catalog may not know yet; zero: none.
   Epoch unreported_epochs() const { return unreported_epochs_; }
@@ -68,8 +69,8 @@ class Announcements {
   bool is_shutting_down() const { return is_shutting_down_; }
   // The sequence number of this node's latest NodeUp proposal.
   ProposalSeq last() const { return up_; }
-  // Whether new clients are refused: after stop_app, and until the resulting NodeDown is applied. A client that
-  // connected before that would lose its exclusive queues.
+  // Whether new clients are refused. They are refused from stop_app until start_app, and at least until the resulting
+  // NodeDown is applied, because a client that connected earlier would lose its exclusive queues.
   bool refuses_clients(const LocalProposals& proposals) const { return !serves_ || proposals.is_unapplied(down_); }
   // Whether this node has been stalled, and does not know yet whether it still owns its queues (ProcessStalled).
   bool may_be_replaced(const LocalProposals& proposals, Instant now) const {
@@ -89,14 +90,14 @@ class Announcements {
 
   bool serves_;  // an operator wants this node to serve clients
   bool is_shutting_down_ = false;
-  Instant leave_by_ = 0;  // the process may end at this time, whatever it still waits for
+  Instant leave_by_ = 0;  // the shutdown deadline, at which the process may exit even if it is still waiting
 
   ProposalSeq up_ = 0;        // the latest NodeUp proposal
   Instant announced_at_ = 0;  // when `up_` was proposed; zero: the next NodeUp need not wait
   Epoch announced_epochs_;    // the highest epoch that `up_` reports
   Epoch unreported_epochs_;
-  FeatureLevel known_level_ = 0;                  // the highest committed level that this process has seen
-  std::vector<broker::CatalogProposal> waiting_;  // held back until the catalog lists this process
+  FeatureLevel known_level_ = 0;                  // the highest committed feature level that this process has seen
+  std::vector<broker::CatalogProposal> waiting_;  // proposals that are held back until the catalog lists this process
   Instant awaits_failover_until_ = kNever;        // deadline for awaits_failover(); kNever: the wait has not begun
 
   ProposalSeq down_ = 0;          // the NodeDown proposal that announces this node's stop

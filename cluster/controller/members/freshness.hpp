@@ -29,10 +29,10 @@
 
 namespace warren::cluster {
 
-// A peer's heartbeat, as far as it concerns Freshness.
+// The parts of a peer's heartbeat that Freshness needs.
 struct FreshnessReceived {
   NodeId from;
-  std::uint64_t generation = 0;  // of the peer's Raft log
+  std::uint64_t generation = 0;  // the generation of the peer's Raft log
   const FreshnessReport& report;
 };
 
@@ -41,21 +41,21 @@ class Freshness {
   explicit Freshness(const DetectorSettings& settings) : lease_ms_(kRoundTripMax_ms + 3 * settings.heartbeat_ms) {}
 
   void step(const FreshnessReceived& input, const ClusterView& view, Instant now, StepEffects& effects);
-  // Must also be called after every batch of applied entries.
+  // Re-evaluates this node's lease. Must be called periodically, and after every batch of applied entries.
   void step(const Update& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const NodesChanged& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const LogReplaced& input, const ClusterView& view, Instant now, StepEffects& effects);
 
-  // The part of a heartbeat for this peer.
+  // Returns the FreshnessReport to include in a heartbeat to this peer.
   FreshnessReport report_for(NodeId peer, const ClusterView& view, Instant now) const;
-  // See broker::ClusterState::current_until.
+  // The end of this node's lease. Until that time, no client has been told of a declaration that this node lacks.
   Instant current_until() const { return current_until_; }
   // Whether the lease had expired at the last step.
   bool is_stale() const { return stale_since_ != kNever; }
   // Whether the lease has been expired for at least the wait limit.
   bool is_stale_for_long() const { return is_stale_for_long_; }
-  // Returns the time from which `peer` must know that its definitions may be stale, unless it has applied an entry that
-  // this node applied at `applied_at`.
+  // Returns the time by which `peer` has either applied an entry or knows that its definitions may be stale.
+  // `applied_at` is the time at which this node applied that entry.
   Instant stale_from(const broker::NodeDefinition& peer, Instant applied_at) const;
 
  private:
@@ -63,21 +63,21 @@ class Freshness {
   static constexpr Instant kRoundTripMax_ms = 500;
   static constexpr Instant kNoProof = -kNever / 2;
 
-  // A node had stored no definition beyond `index` when this node's clock showed `time`.
+  // A node's statement that it had stored no definition beyond log index `index` when this node's clock showed `time`.
   struct Claim {
     Instant time = 0;
     raft::Index index = 0;
   };
   struct PeerLease {
-    HeartbeatTime last_heartbeat = {};  // to be echoed
+    HeartbeatTime last_heartbeat = {};  // the send time of the peer's last heartbeat, which this node echoes back
     std::optional<Instant> lease_ms = {};
-    // The oldest claim that this node has not caught up with. Later ones are ignored meanwhile, so that a node that
-    // always lags a little still completes its proofs.
+    // The oldest Claim whose index this node has not applied yet. Later claims are ignored meanwhile, so that a node
+    // that always lags a little still renews its lease.
     std::optional<Claim> open = {};
-    Instant proven_at = kNoProof;  // the time of the last claim that this node has caught up with
+    Instant proven_at = kNoProof;  // the time of the last Claim whose index this node has applied
   };
   struct Downtime {
-    std::uint64_t down_count = 0;  // see broker::NodeDefinition
+    std::uint64_t down_count = 0;  // how often the catalog had marked the node as down
     Instant since = 0;             // when this node applied the entry that marked the node as down
   };
 
@@ -86,7 +86,7 @@ class Freshness {
   Instant proven_until(const ClusterView& view) const;
 
   const Instant lease_ms_;
-  std::map<NodeId, PeerLease> leases_;  // including this node
+  std::map<NodeId, PeerLease> leases_;  // the lease state of each node, including this node
   std::map<NodeId, Downtime> downtimes_;
   Instant next_own_claim_at_ = 0;
   Instant current_until_ = kNever;

@@ -45,8 +45,8 @@ class HealthMonitor {
              StepEffects& effects);
   void hand_over_leadership(const ClusterView& view, Instant now, StepEffects& effects);
 
-  std::map<NodeId, Dissent> dissents_;    // by node; empty unless this node is the leader
-  std::map<NodeId, Wait> longest_waits_;  // see note_wait()
+  std::map<NodeId, Dissent> dissents_;  // each node's unrecorded change of health; empty unless this node is the leader
+  std::map<NodeId, Wait> longest_waits_;  // each node's longest recent disk wait
   ProposalSeq proposal_ = 0;              // the latest SetNodeHealth proposal; only one is pending at a time
   Instant next_hand_over_at_ = 0;
 };

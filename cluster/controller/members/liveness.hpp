@@ -23,7 +23,8 @@ namespace warren::cluster {
 // has ended (see Outages).
 struct ProcessRefuses {
   NodeId node;
-  std::uint64_t incarnation = 0;  // zero: no process of the node has been connected since this one started
+  // The peer's process; zero if no process of that node has connected since this process started.
+  std::uint64_t incarnation = 0;
 };
 // A peer's process has connected. If its incarnation differs from the one in the catalog, that proves that the listed
 // process has ended. After a power failure there is no other proof, because no connection was closed.
@@ -36,13 +37,13 @@ struct SignOfLife {
   NodeId node;
 };
 
-// A peer that fails passes three stages, each with stronger evidence and harsher effects:
+// Tracks which peers are running. A failing peer passes three stages, each with stronger evidence and harsher effects:
 // - unreachable: this node receives nothing from it (FailureDetector). The next message undoes that.
 // - down: a majority agrees, and the leader has committed it. Its mirrored queues get other owners. The process may
 //   still run, so its transient and exclusive queues are kept (`may_return`), and clients wait for its other queues.
 // - ended: the process is known or assumed to be gone (Outages). A second NodeDown deletes those queues.
 //
-// Every node tracks all this, so that a new leader can continue at once; only the leader proposes.
+// Every node tracks these stages, so that a new leader can continue at once; only the leader proposes.
 class Liveness {
  public:
   Liveness(NodeId self, const ControllerSettings& settings, Instant now)
@@ -87,8 +88,8 @@ class Liveness {
   const Outages& outages() const { return outages_; }
   const PeerStatuses& peer_statuses() const { return peer_statuses_; }
   bool is_disc_alive() const { return is_disc_alive_; }
-  // Returns the time until which the absence of a disc node excuses clients from declaring a queue: the end of that
-  // absence, plus time to reconnect.
+  // Returns the time until which clients may have been unable to declare queues because no disc node was alive. It
+  // includes time to reconnect. The result is kNever while no disc node is alive, and 0 if none was ever missed.
   Instant declarations_impossible_until() const {
     constexpr Instant kReconnect_ms = 5000;
     if (!disc_node_missed_at_) return 0;
@@ -112,7 +113,7 @@ class Liveness {
   void find_out_of_step(const ClusterView& view, Instant now);
   void find_lost_peers(const ClusterView& view, Instant now);
   void review_refusals(const ClusterView& view, Instant now);
-  // Requires: the node is running, or may return.
+  // Returns the peer's state as this node observes it. Requires: the node is running, or may return.
   broker::PeerState::Observed observe(const broker::NodeDefinition& node, Instant now) const;
 
   NodeId self_;
@@ -122,10 +123,12 @@ class Liveness {
   PeerStatuses peer_statuses_;
   NodeStatus own_status_;
   std::map<NodeId, Instant> unreachable_since_;
-  std::map<NodeId, Instant> out_of_step_since_;  // see find_out_of_step()
-  std::map<NodeId, Instant> absent_since_;       // for each node that is down, unreachable or out of step
-  // For each node whose process seems to have ended: since when there has been no prospect of a majority that could
-  // mark it as down.
+  // Since when each peer, even if reachable, cannot answer until the cluster commits again.
+  std::map<NodeId, Instant> out_of_step_since_;
+  // Since when each peer has been down, unreachable or in `out_of_step_since_`.
+  std::map<NodeId, Instant> absent_since_;
+  // For each node whose process seems to have ended: the time since which no majority has been in prospect that could
+  // mark the node as down.
   std::map<NodeId, Instant> replaceable_since_;
   std::set<NodeId> excluded_;     // down nodes that a forced recovery has left out of the Raft group
   Instant nodes_changed_at_ = 0;  // when the catalog last changed a node's state, for example during a failover

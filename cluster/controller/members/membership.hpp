@@ -33,7 +33,7 @@ class Membership {
   void step(const LogReplaced& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const raft::RoleChanged& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const raft::RejoinRequested& input, const ClusterView& view, Instant now, StepEffects& effects);
-  // The result of a membership change.
+  // Handles Raft's result for a membership change.
   void step(const raft::ProposalResult& result, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const Received<MembershipRequest>& request, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const Received<NodeList>& list, const ClusterView& view, Instant now, StepEffects& effects);
@@ -73,7 +73,7 @@ class Membership {
     raft::Index snapshot = 0;  // the node is admitted only when Raft's snapshot reaches this entry
   };
 
-  // Returns whether the request is new.
+  // Records a node's request to join the Raft group. Returns whether the request is new.
   bool add_request(NodeId node, raft::MemberId member_id, const ClusterView& view);
   void request_membership(const ClusterView& view, StepEffects& effects) const;
   void transfer_leadership(const ClusterView& view, StepEffects& effects);
@@ -86,13 +86,13 @@ class Membership {
   // the local catalog count as peers too.
   std::vector<broker::NodeDefinition> known_nodes_;
   RemovedNodes removed_nodes_;
-  std::map<NodeId, Request> requests_;  // by the node that requests membership
+  std::map<NodeId, Request> requests_;  // the pending requests to join the Raft group, keyed by the requesting node
   bool holds_requests_ = false;         // `requests_` must wait until Raft has a snapshot for new members
   bool is_change_pending_ = false;
   // The changes that were proposed since the last update. If Raft rejects one, the next is tried, so that one
   // impossible change does not block the rest.
   std::vector<std::pair<Op, NodeId>> tried_;
-  NodeId transfer_target_;  // the last node to which this leader, once removed from the catalog, offered leadership
+  NodeId transfer_target_;  // the last node to which this leader offered leadership after the catalog removed this node
   Instant transferred_at_ = 0;
 };
 

@@ -24,8 +24,9 @@ class Outages {
   // definition change waits this long before it fails, even if the missing processes are known to have ended.
   static constexpr Instant kQuorumGrace_ms = 2000;
 
-  // A process counts as ended when it has been down for `ended_after_ms` (net_ticktime). A refusal has *lasted* after
-  // `refused_for_ms`. `wait_limit_ms`: how long clients wait for a process that is merely unresponsive.
+  // A process counts as ended when it has been down for `ended_after_ms` (net_ticktime). A port that has refused
+  // connections for `refused_for_ms` counts as refusing persistently. `wait_limit_ms` is how long clients wait for a
+  // process that is merely unresponsive.
   Outages(Instant ended_after_ms, Instant refused_for_ms, Instant wait_limit_ms)
       : ended_after_ms_(ended_after_ms), refused_for_ms_(refused_for_ms), wait_limit_ms_(wait_limit_ms) {}
 
@@ -44,13 +45,14 @@ class Outages {
   // Whether the process that the catalog lists for the node was replaced, or its port refuses connections. Use it only
   // for decisions that are harmless if the process is still running.
   bool seems_ended(const broker::NodeDefinition& node) const;
-  // See broker::PeerState for both.
+  // is_ending(): whether the node's process seems to have ended, so that its transient queues will probably be deleted.
+  // seems_gone(): whether the node is down, and its port has refused connections for a while.
   bool is_ending(const broker::NodeDefinition& node, Instant now) const;
   bool seems_gone(const broker::NodeDefinition& node) const;
   // Whether the node runs no process at all, judging by its port having refused connections for long enough.
   bool is_stopped(NodeId node) const;
-  // Returns the command that marks the node as down. An unreachable process may still run, so its exclusive queues and
-  // the like stay until it is known to have ended.
+  // Returns the command that marks the node as down. An unreachable process may still run, so its exclusive and
+  // transient queues stay until it is known to have ended.
   broker::NodeDown down_command(const broker::NodeDefinition& node) const {
     return {node.id, node.incarnation, false, !is_replaced(node)};
   }
@@ -58,19 +60,19 @@ class Outages {
   // now.
   bool was_replaced_long_ago(const broker::NodeDefinition& node, Instant now) const;
   // Returns the down nodes that the catalog still marks as `may_return`, but whose processes now count as ended. Call
-  // it periodically, because it also updates which connection refusals have lasted long enough.
-  // `partner`: see find_partner().
+  // it periodically, because it also updates which connection refusals have lasted long enough. `partner` is the other
+  // node of a two-node cluster, or none.
   std::vector<broker::NodeDefinition> ended_nodes(const broker::Catalog& catalog, NodeId partner, Instant now);
 
   // Records whether a majority of the voters and a disc member are reachable.
   void set_quorum(bool there, Instant now);
-  // The quorum was lost so recently that it may still return.
+  // Whether the quorum was lost so recently that it may still return.
   bool is_loss_recent(Instant now) const { return now < quorum_lost_at_ + kQuorumGrace_ms; }
 
  private:
   // Records that a different process of the node has connected than the one that the catalog lists.
   struct Replacement {
-    std::uint64_t incarnation = 0;  // the replaced process
+    std::uint64_t incarnation = 0;  // the incarnation of the replaced process
     Instant since = 0;
   };
   struct Refusal {
@@ -86,10 +88,12 @@ class Outages {
   Instant ended_after_ms_;
   Instant refused_for_ms_;
   Instant wait_limit_ms_;
-  std::map<NodeId, Replacement> replacements_;  // an entry is erased if the listed process connects again
-  std::map<NodeId, Refusal> refusals_;          // an entry is erased at any sign of life from the node
-  std::map<NodeId, Instant> down_since_;        // when this node first saw each `may_return` node as down
-  Instant quorum_lost_at_ = -kQuorumGrace_ms;   // last loss of the quorum
+  // The nodes whose process was replaced; an entry is erased if the listed process reconnects.
+  std::map<NodeId, Replacement> replacements_;
+  // The nodes whose port refuses connections; an entry is erased at any sign of life.
+  std::map<NodeId, Refusal> refusals_;
+  std::map<NodeId, Instant> down_since_;       // when this node first saw each `may_return` node as down
+  Instant quorum_lost_at_ = -kQuorumGrace_ms;  // when the quorum was last lost
   bool has_quorum_ = true;
 };
 

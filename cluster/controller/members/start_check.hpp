@@ -16,14 +16,14 @@
 
 namespace warren::cluster {
 
-// A heartbeat has reported this status.
+// The status that a peer has reported in a heartbeat.
 struct StatusReceived {
   NodeId from;
   const NodeStatus& status;
 };
 
-// The check runs from the start of the process for as long as this node is the only voter. It compares the first status
-// of each peer with this node's log:
+// Checks whether this node's log is outdated before the node serves alone. The check runs from the start of the process
+// for as long as this node is the only voter. It compares the first status of each peer with this node's log:
 //
 //   no peer is ahead, or none has answered in time    the node elects itself
 //   a peer is ahead, and the node has not led yet     it follows the other nodes, like any node that was away
@@ -33,16 +33,17 @@ class StartCheck {
   // How long the node waits for a peer that neither answers nor refuses connections, unless the wait limit is shorter.
   static constexpr Instant kAnswerWithin_ms = 10'000;
 
-  // Must be the first input, before Raft's first tick.
+  // Starts the check. Must be the first input, before Raft's first tick.
   void step(const ProcessStarts& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const StatusReceived& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const Update& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const LogReplaced&, const ClusterView&, Instant, StepEffects& effects) { end(effects); }
 
-  // Whether the peer's log is still unknown. Raft must send it nothing, because it would follow even an outdated
-  // leader.
+  // Whether the peer's log has not been compared yet. Raft must send the peer nothing, because the peer would follow
+  // even an outdated leader.
   bool is_unchecked(NodeId peer) const { return unchecked_.contains(peer); }
-  // Whether the node starts no election, and if so, whether that is because it has found itself outdated.
+  // holds_elections(): whether this node must not start an election. is_outdated(): whether the reason is that a peer's
+  // log is ahead of this node's log.
   bool holds_elections() const { return holds_elections_; }
   bool is_outdated() const { return is_outdated_; }
 

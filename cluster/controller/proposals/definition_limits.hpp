@@ -14,7 +14,7 @@ namespace warren::cluster {
 struct DefinitionLimits {
   std::optional<std::uint32_t> vhosts = {};
   std::optional<std::uint32_t> queues = {};
-  std::optional<std::uint32_t> exchanges = {};  // including the predeclared exchanges
+  std::optional<std::uint32_t> exchanges = {};  // the maximum number of exchanges, including the predeclared ones
   // The maximum memory for the definitions of one vhost. Consumers cannot free that memory, so without this limit one
   // tenant could keep the memory alarm raised on all nodes permanently.
   std::optional<std::uint64_t> vhost_bytes = {};

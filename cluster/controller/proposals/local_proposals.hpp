@@ -44,22 +44,23 @@ struct LocalProposal {
   SessionRef session;  // the session that waits for a ProposalReply; for a deletion, the queue's shard
   broker::ChannelRef channel;
   AdminRequestId admin_request = 0;
-  bool is_by_user = false;      // a user has requested it, other than through AMQP
-  bool revokes_access = false;  // its result waits in Revocations
+  bool is_by_user = false;      // a user requested the change, other than through AMQP
+  bool revokes_access = false;  // the command may revoke access, so its reply waits until all nodes have applied it
   std::optional<PendingDeletion> deletion;
-  // For a command that may be applied in several parts: the command itself until it is applied, and then the next part,
-  // if there is one.
+  // The current part of a command that may be applied in several parts. It is the command itself until that is applied,
+  // and then the next part, if any.
   std::optional<broker::Command> part;
-  NodeId marks_down;  // the proposal marks this node as down
-  // Set only for the declaration of a transient queue, which the catalog rejects while this node is marked as down: the
-  // node's NodeDefinition::down_count when the proposal was made. `part` holds the command, so that it can be retried.
+  NodeId marks_down;  // the node that the proposal marks as down, if any
+  // This node's NodeDefinition::down_count when the proposal was made. Set only for the declaration of a transient
+  // queue, which the catalog rejects while this node is marked as down. `part` holds the command, so that it can be
+  // retried.
   std::optional<std::uint64_t> down_count;
-  bool is_declaration = false;  // see cluster::is_declaration()
+  bool is_declaration = false;  // the command may create a new route or name (cluster::is_declaration())
   Instant created_at = 0;
   Instant sent_at = 0;
   bool sent = false;       // sent to the current leader
   bool was_sent = false;   // sent to any leader so far
-  bool committed = false;  // the leader has committed it
+  bool committed = false;  // the leader has committed the proposal
   bool applied = false;    // applied on this node
   raft::Index index = 0;   // log index of the applied entry
   Instant applied_at = 0;
@@ -69,7 +70,7 @@ struct LocalProposal {
   bool has_requester() const { return static_cast<bool>(session.id) || admin_request != 0 || deletion; }
   // Whether an AMQP client waits for the result, and not an operator or the broker.
   bool has_client() const { return session.id || (deletion && deletion->kind != PendingDeletion::Kind::automatic); }
-  // The user who requested it; empty: the broker.
+  // The user who requested the change; empty if the broker did.
   std::string user() const;
   // Whether this is an operator's RemoveNode. Such a request is based on the cluster's current state, so it fails at
   // once instead of waiting for a lost quorum to return.
@@ -85,7 +86,7 @@ class LocalProposals {
   LocalProposal* find(ProposalSeq seq);
   bool contains(ProposalSeq seq) const;
   bool is_unapplied(ProposalSeq seq) const;
-  LocalProposal take(ProposalSeq seq);  // requires: the proposal is pending
+  LocalProposal take(ProposalSeq seq);  // removes and returns the proposal, which must be pending
 
   // Marks all uncommitted proposals as unsent, so that they are sent again to a new leader.
   void mark_unsent();
@@ -99,7 +100,7 @@ class LocalProposals {
   std::size_t size() const { return proposals_.size(); }
 
  private:
-  std::deque<LocalProposal> proposals_;  // sorted by `seq`
+  std::deque<LocalProposal> proposals_;  // the pending proposals, sorted by `seq`
   ProposalSeq last_seq_ = 0;
 };
 

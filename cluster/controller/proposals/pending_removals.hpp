@@ -18,7 +18,8 @@ struct PendingRemoval {
   AdminRequestId admin_request = 0;
   std::string user;
   NodeId node;
-  std::uint64_t incarnation = 0;  // as in broker::RemoveNode
+  // The node's last known process; the removal fails if it has restarted since; zero: not checked.
+  std::uint64_t incarnation = 0;
 };
 
 class PendingRemovals {
@@ -28,8 +29,8 @@ class PendingRemovals {
   void on_serving(NodeId node);
 
   struct Finished {
-    std::vector<PendingRemoval> ready;     // the node is down
-    std::vector<PendingRemoval> rejected;  // the node serves clients, or was not marked as down in time
+    std::vector<PendingRemoval> ready;     // the requests whose node is now down
+    std::vector<PendingRemoval> rejected;  // the requests whose node serves clients, or was not marked as down in time
   };
   Finished take_finished(const broker::Catalog& catalog, Instant now);
   // Removes and returns all requests, so that the caller can fail them when no removal can be committed.

@@ -100,11 +100,12 @@ class Proposals {
   LocalProposal& add(raft::EntryType type, std::string user, const broker::Command& command, const ClusterView& view,
                      Instant now);
   raft::Proposal track(ForwardOrigin origin, raft::EntryType type, std::string log_command);
-  // Like rejection_reason(), but returns nullopt during the grace period after a loss of quorum.
+  // The error that prevents entries of this type from being committed; nullopt if there is none, or during the grace
+  // period after a loss of quorum.
   std::optional<broker::ClientError> lasting_rejection_reason(raft::EntryType type, const ClusterView& view,
                                                               Instant now) const;
-  // Like lasting_rejection_reason(), but also returns nullopt while the nodes missing from the quorum may still return
-  // within the clients' wait limit.
+  // The error to report to a client whose entry of this type cannot be committed. Like lasting_rejection_reason(), but
+  // also nullopt while the nodes missing from the quorum may still return within the wait limit.
   std::optional<broker::ClientError> client_rejection_reason(raft::EntryType type, const ClusterView& view,
                                                              Instant now) const;
   // Why an unused queue of this node must not be deleted automatically now; nullopt if it may be deleted.
@@ -134,14 +135,18 @@ class Proposals {
   Revocations revocations_;
   ProposalDedup dedup_;
   RejectionLimiter rejection_limiter_;
-  std::map<raft::ProposalId, ForwardOrigin> forwarded_;  // by the id given to Raft
+  // The proposer of each command given to Raft, keyed by its Raft proposal id.
+  std::map<raft::ProposalId, ForwardOrigin> forwarded_;
   raft::ProposalId last_id_ = 0;
   Instant last_applied_at_ = 0;                    // when a proposal of this node was last applied
   Instant expiry_resumes_at_ = 0;                  // no queue of this node expires before this time
   std::map<NodeId, raft::Index> applied_by_peer_;  // the last applied index that each peer has reported, in this log
-  std::set<NodeId> proposers_to_notify_;           // other nodes whose commands were applied since the last notice
-  bool has_failed_change_ = false;   // a user was told that a change has failed, but it may still be committed
-  std::vector<VhostId> reassigned_;  // unfinished at the last search, which visits every vhost
+  // The peers whose commands were applied since they were last sent an AppliedNotice.
+  std::set<NodeId> proposers_to_notify_;
+  bool has_failed_change_ = false;  // a user was told that a change has failed, but it may still be committed
+  // The vhosts with an unfinished reassignment (VhostDefinition::reassign_from). Cached, because finding them visits
+  // every vhost.
+  std::vector<VhostId> reassigned_;
 };
 
 }  // namespace warren::cluster

@@ -31,7 +31,7 @@ struct DiskStatus {
 class DiskMeter {
  public:
   using Time = std::int64_t;   // microseconds
-  using Writer = std::size_t;  // a small number
+  using Writer = std::size_t;  // identifies a writer, as a small index
 
   // Records that the writer has begun an operation that makes `bytes` bytes durable.
   void begin(Writer writer, std::uint64_t bytes, Time now);
@@ -45,8 +45,8 @@ class DiskMeter {
   static constexpr Time kNone = std::numeric_limits<Time>::max();
 
   struct Operation {
-    Time began_at = kNone;       // kNone: no operation is running
-    Time failing_since = kNone;  // kNone: the last operation succeeded
+    Time began_at = kNone;       // when the running operation began; kNone if none is running
+    Time failing_since = kNone;  // when the writer's operations began to fail; kNone if the last one succeeded
     std::uint64_t bytes = 0;
   };
 

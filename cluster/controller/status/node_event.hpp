@@ -27,7 +27,7 @@ struct SplitResolved {
   std::string winner;
   std::string loser;
   std::string file = {};  // the file with the definitions that only the loser had; empty: there were none
-  std::vector<std::string> undone = {};  // such as "deletion of user 'bob'"
+  std::vector<std::string> undone = {};  // descriptions of the loser's undone changes, such as "deletion of user 'bob'"
 };
 // This node pauses (pause_minority, pause_if_all_down) or resumes.
 struct PauseChange {
@@ -43,7 +43,7 @@ struct AlarmChange {
 struct DefinitionRejected {
   std::string reason;  // the error text for the client
   std::string user;
-  std::uint64_t suppressed = 0;  // rejected since the last event
+  std::uint64_t suppressed = 0;  // the number of unreported rejections since the last event
 };
 // A queue's divergent messages, which were accepted on the losing side of a split brain, were republished to its owner.
 struct DivergentReplayed {

@@ -17,7 +17,7 @@ inline constexpr std::size_t kListenersMax = 16;
 
 // A port on which the node accepts connections.
 struct ListenerInfo {
-  std::string interface;  // "[::]"
+  std::string interface;  // the listening address, such as "[::]"
   std::uint16_t port = 0;
   std::string protocol;
   std::string purpose;
@@ -34,9 +34,9 @@ struct ListenerInfo {
 // The state that determines how a node votes in a Raft election. A ram node or witness may have lost log entries that
 // it has acknowledged.
 struct VoterStatus {
-  bool is_reported = false;   // false if the node runs version 0.6.0
-  bool may_vote = false;      // false after a reboot, until a leader has admitted the node again
-  raft::LogId log = {};       // the node's last log entry
+  bool is_reported = false;  // whether the node has sent this status; false if it runs version 0.6.0
+  bool may_vote = false;  // whether the node may vote; false after a reboot, until a leader has admitted the node again
+  raft::LogId log = {};   // the node's last log entry
   raft::LogId required = {};  // the node votes only for a candidate whose log reaches this entry
 
   template <class Self, class Visitor>
@@ -49,11 +49,11 @@ struct VoterStatus {
 };
 
 struct NodeStatus {
-  std::uint8_t alarms = 0;  // a set of broker::session::Alarm
+  std::uint8_t alarms = 0;  // the node's active alarms, as a set of broker::session::Alarm
   std::string version = {};
   std::vector<ListenerInfo> listeners = {};
   broker::session::ClientTotals connections = {};  // client counts for the vhosts and users that have a limit
-  bool serves = false;                             // accepts clients (start_app)
+  bool serves = false;                             // the node accepts clients (start_app)
   bool is_stopping = false;                        // the process is shutting down gracefully
   raft::LogId last_log = {};                       // the node's last Raft log entry; zero: it holds no definitions
   Revision revision = {};                          // the node's catalog revision; zero: no catalog yet
@@ -64,7 +64,7 @@ struct NodeStatus {
   raft::LogId last_applied = {};  // the last Raft log entry that the node has applied; zero: unknown
   NodeId leader = {};             // the node's Raft leader; none unless its definitions are known to be current
   VoterStatus voter = {};
-  bool is_generation_used = false;  // see LogGeneration::is_used
+  bool is_generation_used = false;  // a user has published, acked or changed a definition in the node's generation
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {

@@ -15,7 +15,7 @@ class PeerStatuses {
   std::uint8_t on_status(NodeId from, NodeStatus state);
   // Updates only the disk status, from the KeepAlive of a peer that is blocked by its disk.
   void on_disk_status(NodeId from, DiskStatus disk);
-  // Null if the node has not sent a status.
+  // Returns the node's last status, or null if it has not sent one.
   const NodeStatus* find(NodeId node) const;
   const std::map<NodeId, NodeStatus>& all() const { return statuses_; }
   // Drops all nodes for which `wanted` returns false.

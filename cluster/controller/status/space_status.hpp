@@ -30,7 +30,7 @@ struct QueueSizes {
     }
   };
 
-  std::vector<Named> named = {};  // the largest first
+  std::vector<Named> named = {};  // the sizes of the largest queues, in descending order
   std::uint64_t other_bytes = 0;  // the size to assume for each queue that is not in `named`
   friend bool operator==(const QueueSizes&, const QueueSizes&) = default;
 
