@@ -15,7 +15,7 @@ struct PeerError {
     second_process,  // a live node of the same name is already connected, so the new process may be a clone
   };
 
-  std::string text;  // for log lines and operators; not empty
+  std::string text;  // the error message for logs and operators; never empty
   Kind kind = Kind::other;
 };
 

@@ -49,19 +49,19 @@ inline constexpr std::size_t kBatchBytesMax = 1u << 30;
 static_assert(limits::kRaftMessageBytesMax < kControlBytesMax);
 static_assert(kNodeNameBytesMax + kNonceBytes + 64 < kHandshakeBytesMax);
 
-// The numbers are part of the protocol: never change them.
+// The kinds of frames between nodes. The numbers are part of the protocol: never change them.
 enum class PeerFrame : std::uint8_t {
   none = 0,
   hello = 1,
   proof = 2,
-  rejection = 3,  // error text
+  rejection = 3,  // ends the connection; the payload is an error message
   stream_state = 4,
   control = 5,
   batch = 6,
   acknowledgement = 7,
   rpc_request = 8,
   rpc_response = 9,
-  body_part = 10,  // see shard/wire/body_parts.hpp
+  body_part = 10,  // a piece of a batch's message bodies, sent in a separate frame (shard/wire/body_parts.hpp)
 };
 
 enum class ConnectionPurpose : std::uint8_t { none = 0, control = 1, lane = 2, rpc = 3 };
@@ -101,12 +101,13 @@ struct HandshakeTranscript {
 struct StreamState {
   NodeId node;
   std::uint64_t incarnation = 0;       // identifies the sending process
-  std::uint64_t stream_id = 0;         // the last established stream, even if it has been reset since
+  std::uint64_t stream_id = 0;         // the id of the last established stream, even if that stream was reset since
   std::uint64_t peer_incarnation = 0;  // the receiver's incarnation in the established stream
-  std::uint64_t received = 0;          // on a lane: batches and body parts received in this stream
-  std::uint64_t cluster = 0;           // identifies the sender's cluster: the generation that its founder chose
-  std::uint64_t round = 0;             // on the control connection: the round of stream negotiation
-  ShardIndex shards = 1;               // the sender's shard count; 1 to kShardsMax
+  // On a lane, the number of batches and body parts that the sender has received in this stream.
+  std::uint64_t received = 0;
+  std::uint64_t cluster = 0;  // identifies the sender's cluster: the generation that its founder chose
+  std::uint64_t round = 0;    // on the control connection, the current round of the stream negotiation
+  ShardIndex shards = 1;      // the sender's shard count; 1 to kShardsMax
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -159,7 +160,7 @@ PeerError decode_rejection(std::string_view payload);
 // A suffix for messages that quote a peer which has not proven that it knows the cluster secret.
 inline constexpr std::string_view kUnverified = " (unverified)";
 
-// Text received from a peer, shortened and without control characters, for log lines.
+// Returns a peer's text shortened and without control characters, so that it is safe to log.
 std::string printable(std::string_view text);
 
 }  // namespace warren::cluster

@@ -45,7 +45,7 @@ class CatchUpBudget {
       std::swap(bytes_, other.bytes_);
     }
 
-    CatchUpBudget* budget_ = nullptr;  // not null if bytes_ is not 0
+    CatchUpBudget* budget_ = nullptr;  // the budget to which the bytes are charged; never null unless bytes_ is 0
     NodeId node_;
     std::size_t bytes_ = 0;
   };
@@ -78,8 +78,9 @@ class CatchUpBudget {
   bool has_room(const Receiver& receiver) const { return receiver.bytes == 0 || bytes_ < bytes_max_; }
 
   const std::size_t& bytes_max_;
-  std::map<NodeId, Receiver> receivers_;  // nodes with bytes, waiting queues or a turn at the last take_turns()
-  std::size_t bytes_ = 0;                 // the sum over receivers_
+  // The nodes that use part of the budget, have waiting queues, or got a turn in the last take_turns().
+  std::map<NodeId, Receiver> receivers_;
+  std::size_t bytes_ = 0;  // the total bytes in use, summed over receivers_
 };
 
 }  // namespace warren::mirror

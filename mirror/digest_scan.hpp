@@ -34,11 +34,11 @@ class DigestScan {
   // Digests an in-memory message; positions must ascend. Returns false when the scan has reached its count or byte
   // limit, and the caller must then skip the remaining in-memory messages.
   bool add(Position position, const broker::Message& message);
-  // Returns the next stored chunk to read for which wanted(priority, first) is true; none: the scan is complete.
-  // `chunks` may be null.
+  // Returns the next stored chunk to read for which wanted(priority, first) is true, or nullopt if the scan is
+  // complete. `chunks` may be null.
   std::optional<ChunkStart> next_chunk(const broker::ChunkIndex* chunks,
                                        const std::function<bool(broker::Priority, Position)>& wanted);
-  // Digests the messages of a chunk that was read from disk. Those that `chunks` lists but `messages` lacks get
+  // Digests the messages of a chunk that was read from disk. A message that `chunks` lists but `messages` lacks gets
   // kUnreadableDigest. Returns false if the scan did not request this chunk.
   bool on_chunk_loaded(const broker::ChunkRequest& load, const std::vector<broker::StoredMessage>& messages,
                        const broker::ChunkIndex* chunks);
@@ -56,7 +56,7 @@ class DigestScan {
 
   DigestRequest request_;
   std::size_t levels_;
-  std::vector<MessageDigest> digests_;  // ascending
+  std::vector<MessageDigest> digests_;  // the digests so far, in ascending order of position
   std::size_t bytes_ = 0;
   std::size_t priority_ = 0;  // the priority being scanned; lower priorities are done
   Position next_chunk_ = 0;   // where the scan of priority_ continues; earlier chunks are done

@@ -36,7 +36,8 @@ class Election {
     won,              // the candidate may serve, after merging merge_sources() and calling list_unmerged()
     won_without_all,  // like `won`, but a member that may hold a better replica did not answer in time
     won_with_damage,  // like `won`, but the candidate's replica is damaged
-    conceded,         // another replica is better; returned once, then `open` until the epoch ends
+    // Another replica is better. step() returns this once, and then `open` until the epoch ends.
+    conceded,
   };
 
   explicit Election(Instant now) : began_at_(now), deadline_(now) {}
@@ -64,8 +65,9 @@ class Election {
   // The replicas that may hold confirmed messages which the candidate lacks; usually none. Requires: the last step()
   // returned a win.
   const std::vector<MergeSource>& merge_sources() const { return win_.merged; }
-  // Returns true if the catalog lists the replicas that missed this election as unmerged, which protects them from
-  // being overwritten. Otherwise proposes that change and returns false. Requires: the last step() returned a win.
+  // Returns true if the catalog lists the replicas that missed this election as unmerged (their messages may still be
+  // needed), which protects them from being overwritten. Otherwise proposes that change and returns false. Requires:
+  // the last step() returned a win.
   bool list_unmerged(const Candidacy& candidacy, Instant now, ElectionEffects effects);
 
  private:
@@ -83,7 +85,7 @@ class Election {
   std::map<NodeId, Instant> asked_at_;  // when the last VersionRequest was sent to each node
   ElectionWin win_;                     // the last decision that was a win
   ProposalTimer listing_;               // paces the proposals that list unmerged and awaited replicas in the catalog
-  std::optional<NodeId> winner_;        // the node to which the candidate has conceded; never changes again
+  std::optional<NodeId> winner_;        // the node to which the candidate has conceded; it never changes once set
   Instant conceded_at_ = kNever;        // when the transfer to winner_ was last proposed
 };
 

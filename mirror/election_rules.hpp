@@ -35,11 +35,11 @@
 
 namespace warren::mirror {
 
-// The timeout for a node that is reachable but does not answer. Also how long the owner of a damaged classic queue
-// waits for an unreachable node.
+// How long an election waits for a node that is reachable but does not answer. The owner of a damaged classic queue
+// also waits this long for an unreachable node.
 inline constexpr Instant kLongElectionWait_ms = 30'000;
-// The timeout for an unreachable node when none of the replicas that answered can have lost writes. It allows for nodes
-// that are started together, one of them perhaps from an old disk snapshot.
+// How long an election waits for an unreachable node if none of the replicas that answered can have lost writes. The
+// wait covers nodes that are started together, one of them perhaps from an old disk snapshot.
 inline constexpr Instant kShortElectionWait_ms = 1500;
 
 // Records when each peer became unreachable, as far as this process knows. An election's timeout for an absent node
@@ -65,7 +65,7 @@ class Absences {
 // call.
 struct Candidacy {
   const broker::Catalog& catalog;
-  const broker::QueueDefinition& queue;  // its owner is this node
+  const broker::QueueDefinition& queue;  // the queue's definition, which names this node as the owner
   const broker::QueueMessages& messages;
   VersionResponse own;  // the state of the candidate's own replica
   const Absences& absences;
@@ -81,10 +81,10 @@ using VersionAnswers = std::map<NodeId, VersionResponse>;
 
 // The election is still open.
 struct ElectionWait {
-  Instant until = kNever;                 // when the decision changes without another answer; kNever: it does not
+  Instant until = kNever;  // when the decision changes even without another answer; kNever if it never does
   std::vector<NodeId> unresponsive = {};  // the nodes whose answers are missing
-  std::vector<NodeId> awaited =
-      {};  // nodes that may hold the only intact copy of a message; the catalog must list them
+  // The nodes that may hold the only intact copy of a message. The catalog must list them.
+  std::vector<NodeId> awaited = {};
 };
 
 // Another node holds a better replica.
@@ -95,9 +95,10 @@ struct Concession {
 // The candidate may serve once it has merged the replicas in `merged` and the catalog lists those in `unmerged`.
 struct ElectionWin {
   std::vector<MergeSource> merged = {};  // replicas that may hold confirmed messages which the candidate lacks
-  std::vector<NodeId> unmerged = {};     // such replicas that cannot be merged now
-  Position complete_below = 1;           // after the merge, the candidate lacks only removed messages below this
-  bool lacks_member = false;             // a member did not answer in time, after a crash that may have lost writes
+  std::vector<NodeId> unmerged = {};     // replicas that may hold such messages too, but cannot be merged now
+  // After the merge, every message below this position that the candidate lacks has been removed from the queue.
+  Position complete_below = 1;
+  bool lacks_member = false;  // a member did not answer in time, after a crash that may have lost writes
 };
 
 using ElectionDecision = std::variant<ElectionWait, Concession, ElectionWin>;

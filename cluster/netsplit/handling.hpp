@@ -17,13 +17,14 @@ enum class NetsplitMode : std::uint8_t { automatic, pause_minority, pause_if_all
 
 struct NetsplitHandling {
   NetsplitMode mode = NetsplitMode::automatic;
-  std::vector<std::string> preferred = {};  // for pause_if_all_down: a node that reaches one of these does not pause
+  // Node names for pause_if_all_down: a node does not pause while it reaches one of the listed nodes.
+  std::vector<std::string> preferred = {};
 };
 
 // Convert a mode to and from its name in rabbitmq.conf.
 std::string_view netsplit_mode_text(NetsplitMode mode);
 bool parse_netsplit_mode(std::string_view text, NetsplitMode& mode);
-// Whether the text names a mode of RabbitMQ in which a minority continues. Warren reads these as `auto`.
+// Whether `text` names a RabbitMQ mode in which a minority keeps serving. Warren treats such modes as `auto`.
 bool is_alias_of_auto(std::string_view text);
 
 }  // namespace warren::cluster

@@ -15,7 +15,7 @@ namespace warren::cluster {
 struct LogHolder {
   NodeId id;
   bool is_disc = false;
-  bool is_voter = false;  // according to the Raft configuration of the deciding node
+  bool is_voter = false;  // the node is a voter in the Raft configuration of the node that runs this check
   VoterStatus status = {};
   Revision revision = {};  // the revision of the node's catalog
 };

@@ -43,7 +43,7 @@ class NetsplitHandler {
   PauseRule pause_rule_;
   bool is_paused_ = false;
   ProposalSeq pause_ = 0;                        // the proposal that announces the pause
-  std::map<NodeId, ReportedNetsplit> partials_;  // nodes that are unreachable only from this one
+  std::map<NodeId, ReportedNetsplit> partials_;  // nodes that this node cannot reach although a third node can
 };
 
 }  // namespace warren::cluster

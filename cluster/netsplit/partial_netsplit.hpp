@@ -15,12 +15,12 @@ namespace warren::cluster {
 struct MemberView {
   NodeId id;
   std::string name;
-  bool is_reachable = true;  // this node reaches it; always true for this node
+  bool is_reachable = true;  // this node can reach the member; true if the member is this node itself
 };
 
 struct PartialNetsplit {
-  NodeId node;                  // unreachable from this node only
-  std::vector<NodeId> bridges;  // nodes that reach both
+  NodeId node;                  // the node that this node cannot reach
+  std::vector<NodeId> bridges;  // the nodes that reach both this node and `node`
 };
 
 // How long a partial netsplit must last before this node reports it or acts on it. A short one is normal: when a node
@@ -29,7 +29,7 @@ Instant partial_for_ms(const DetectorSettings& settings);
 
 // The members and partial netsplits at one moment.
 struct NetsplitSurvey {
-  std::vector<MemberView> members;  // this node first
+  std::vector<MemberView> members;  // all cluster members, beginning with this node
   std::vector<PartialNetsplit> partials;
 };
 

@@ -9,11 +9,11 @@
 
 namespace warren::cluster {
 
-// Whether `handling` pauses a node that can reach only the `members` that are marked as reachable.
+// Whether too few of `members` are reachable, so that the mode in `handling` requires this node to pause.
 bool lacks_required_members(const NetsplitHandling& handling, const std::vector<MemberView>& members);
 
-// Decides whether this node should pause, from which members it can reach over time. NetsplitHandler acts on the
-// result.
+// Decides whether this node should pause, based on which members have been reachable and for how long. NetsplitHandler
+// acts on the result.
 class PauseRule {
  public:
   // A paused node resumes only after the required peers have been reachable for this long, so that a flapping link does
@@ -31,7 +31,7 @@ class PauseRule {
   // Set if a partial netsplit caused the pause. The node still reaches a majority in that case, so it resumes only when
   // all members are reachable again.
   bool until_all_reachable_ = false;
-  Instant partial_since_ = kNever;    // kNever: there is no partial netsplit
+  Instant partial_since_ = kNever;    // when the current partial netsplit began; kNever if there is none
   Instant reachable_since_ = kNever;  // when the paused node regained contact with the required members
 };
 

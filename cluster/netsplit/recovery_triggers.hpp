@@ -8,7 +8,7 @@
 
 namespace warren::cluster {
 
-// There are three reasons:
+// Decides when this node must force a recovery, that is, begin a new Raft log. There are three reasons:
 //
 //   1. This node is one of a pair, has lost the other, and ClusterShape::outlook() lets it continue alone.
 //   2. All nodes are reachable, but ram nodes have lost so much of the log that no election can succeed (lost_logs).
@@ -18,7 +18,7 @@ class RecoveryTriggers {
   // `applied`: the last log entry that this node applied before the current process started.
   explicit RecoveryTriggers(raft::LogId applied) : applied_at_start_(applied) {}
 
-  // Sets `forces_recovery` if a recovery is due.
+  // Sets `effects.forces_recovery` if this node must begin a new generation of the Raft log now.
   void step(const Update& input, const ClusterView& view, Instant now, StepEffects& effects);
   void step(const LogReplaced&, const ClusterView&, Instant, StepEffects&) { *this = RecoveryTriggers({}); }
 
@@ -29,8 +29,8 @@ class RecoveryTriggers {
   // The last entry applied before this process started; has_forgotten_entry() checks whether other nodes have lost it.
   // Zero once a later entry is applied or the log is replaced.
   raft::LogId applied_at_start_;
-  Instant isolated_since_ = kNever;  // in a pair: when the other node became unreachable
-  Instant hopeless_since_ = kNever;  // since when lost logs have prevented an election
+  Instant isolated_since_ = kNever;  // when the other node of a two-node cluster became unreachable
+  Instant hopeless_since_ = kNever;  // when lost Raft logs began to make an election impossible
 };
 
 }  // namespace warren::cluster

@@ -37,7 +37,7 @@ struct LayoutNode {
   bool takes_owners = false;    // may become the owner of queues that it already replicates; implies `takes_part`
   bool is_decommissioning = false;
   bool is_lost = false;    // down for so long that its queue replicas are replaced on other nodes
-  bool is_needed = false;  // some queue still needs the node (broker::needs_node); set only if `is_decommissioning`
+  bool is_needed = false;  // the node is decommissioning, but some queue still needs it (broker::needs_node)
   // Disk space available for new replicas, after subtracting the replicas that are being copied to the node.
   std::uint64_t room_bytes = std::numeric_limits<std::uint64_t>::max();
 };
@@ -55,21 +55,22 @@ struct LayoutQueue {
   NodeIndex owner = 0;
   NodeSet replicas = {};            // the nodes that hold a replica, including the owner
   std::size_t wanted_replicas = 0;  // the planner adds replicas until there are this many
-  QueueId partition_of = {};        // the partitioned queue; none if this is not a partition, or a retired one
-  bool has_fixed_nodes = false;     // a policy dictates the replica nodes (broker::has_fixed_nodes)
-  bool is_temporary = false;        // transient and without mirrors: it moves only if its node must be emptied
-  bool is_available = false;        // the owner is running and, for a queue with members, so is a majority
-  bool is_moving = false;           // see is_moving(); the next move must wait
-  bool is_blocked = false;          // a change of its members waits for a node that is down
-  bool is_selected = false;         // the queue counts toward the balance, and may be moved to improve it
-  std::uint64_t bytes = 0;          // estimated size of one replica
+  // The partitioned queue to which this partition belongs; unset for other queues and retired partitions.
+  QueueId partition_of = {};
+  bool has_fixed_nodes = false;  // a policy dictates the replica nodes (broker::has_fixed_nodes)
+  bool is_temporary = false;     // transient and without mirrors: it moves only if its node must be emptied
+  bool is_available = false;     // the owner is running and, for a queue with members, so is a majority
+  bool is_moving = false;        // a change of the queue's replicas or owner is in progress, so the next move must wait
+  bool is_blocked = false;       // a change of the queue's members is waiting for a node that is down
+  bool is_selected = false;      // the queue counts toward the balance, and may be moved to improve it
+  std::uint64_t bytes = 0;       // estimated size of one replica
 };
 
 struct Layout {
   std::vector<LayoutNode> nodes;
   // All queues except exclusive ones, in the order in which the planner considers them: by kind, and large queues last.
   std::vector<LayoutQueue> queues;
-  bool keeps_replicas = true;  // balance only by changing owners, without moving replicas
+  bool keeps_replicas = true;  // the planner may balance only by changing owners, not by moving replicas
 };
 
 // What the planner is asked to do, and the facts that it needs beyond the catalog.
@@ -79,15 +80,17 @@ struct LayoutRequest {
   std::vector<NodeId> without_new_owners = {};
   std::vector<NodeId> lost = {};
   NodeId decommissioned = {};         // treat this node as decommissioning, for a dry run
-  std::size_t target_group_size = 0;  // see PlacementSettings
+  std::size_t target_group_size = 0;  // the minimum number of members that every quorum queue should have
 
-  // Add missing members to all queues. Even if this is false, a rebalance that moves replicas does so for the queues in
-  // its scope.
+  // Whether the planner adds missing members to all queues. Even if this is false, a rebalance that moves replicas adds
+  // them to the queues in its scope.
   bool restores_members = false;
   bool evens_owners = false;  // balance the owners of queues with members; ignored if `rebalance` is set
   std::optional<broker::RebalanceScope> rebalance = {};
-  std::vector<QueueId> large_queues = {};    // moved only as a last resort (broker::RebalanceDefinition)
-  std::map<NodeId, SpaceStatus> space = {};  // disk space by node; an unlisted node has unlimited room and empty queues
+  // Queues so large that they are moved only as a last resort (broker::RebalanceDefinition).
+  std::vector<QueueId> large_queues = {};
+  // The disk space of each node. An unlisted node counts as having unlimited room and only empty queues.
+  std::map<NodeId, SpaceStatus> space = {};
 };
 
 // Whether a change of the queue's replicas or owner is in progress, and is not blocked by a node that is down.
@@ -120,7 +123,7 @@ class LayoutReader {
   NodeIndex index_of(NodeId node) const;
 
   LayoutRequest request_;
-  std::optional<Regex> vhost_pattern_;  // none: every name matches
+  std::optional<Regex> vhost_pattern_;  // selects the vhosts to rebalance; if unset, every vhost matches
   std::optional<Regex> queue_pattern_;
   std::vector<QueueId> unread_;  // queues still to be read, in reverse order
   Layout layout_;

@@ -55,7 +55,8 @@ class NodeWatch {
     Instant since = 0;
     Instant avoided_until = 0;
     SpaceStatus space = {};
-    std::uint64_t arrived_bytes = 0;  // see on_arrived(); subtracted from the free space until `measured_at`
+    // The size of the replicas recently copied to the node. It is subtracted from the free space until `measured_at`.
+    std::uint64_t arrived_bytes = 0;
     Instant measured_at = 0;
   };
 
@@ -63,12 +64,12 @@ class NodeWatch {
   // Whether the cluster is in the middle of an upgrade, or short of memory or disk space. Automatic moves are suspended
   // then, because copying queues would add load.
   bool is_strained() const;
-  // Whether the node is down or unhealthy, but for so short a time that it is expected to take its share of queues
-  // again.
+  // Whether the node has been down or unhealthy only briefly, so that the planner still expects it to take its share of
+  // queues again.
   bool is_awaited(const Watched& node, Instant now) const;
 
   PlacementSettings settings_;
-  std::map<NodeId, Watched> nodes_;  // without witnesses
+  std::map<NodeId, Watched> nodes_;  // the state of every node except witnesses
 };
 
 }  // namespace warren::cluster

@@ -58,12 +58,12 @@ class Planner {
   // The planned moves; empty if no aim can be improved now. wave() and layout() require that plan_some() has returned
   // true.
   const std::vector<PlannedMove>& wave() const { return wave_; }
-  const Layout& layout() const { return layout_; }  // as it will be after the wave
+  const Layout& layout() const { return layout_; }  // returns the layout as it will be after the planned moves
   // The nodes that would have received a replica if their disks had room for it.
   const NodeSet& nodes_without_room() const { return without_room_; }
 
  private:
-  // A number for each node.
+  // One counter per node, indexed by NodeIndex.
   using Counts = std::array<std::int32_t, limits::kNodesMax>;
 
   // A possible move, with nodes as layout indexes. The fields mean the same as in broker::QueueMove.
@@ -111,9 +111,9 @@ class Planner {
   Layout layout_;
   std::vector<PlannedMove> wave_;
   NodeSet without_room_;
-  std::size_t counted_ = 0;  // queues that the counts below include
+  std::size_t counted_ = 0;  // the number of queues already added to the per-node counts
   std::size_t pass_ = 0;     // index of the current pass in kPasses
-  std::size_t visited_ = 0;  // queues visited in the current pass
+  std::size_t visited_ = 0;  // the number of queues visited in the current pass
 
   // Replicas, owned queues and owned partitions per node, counting all queues.
   Counts every_replica_ = {};

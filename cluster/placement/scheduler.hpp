@@ -48,9 +48,10 @@ class MoveScheduler {
   };
 
   struct Moving {
-    ProposalSeq proposal = 0;  // the proposal that began or canceled the move; zero: not made by this leader
-    NodeId copy_to = {};       // gets a new replica; none if no replica is added or this leader did not begin the move
-    std::uint64_t bytes = 0;   // estimated size of the new replica
+    ProposalSeq proposal = 0;  // the proposal that began or canceled the move; 0 if this leader did not propose it
+    // The node that receives a new replica; unset if no replica is added or this leader did not begin the move.
+    NodeId copy_to = {};
+    std::uint64_t bytes = 0;  // estimated size of the new replica
   };
 
   void plan_by(Instant time) { next_round_at_ = std::min(next_round_at_, time); }
@@ -68,13 +69,14 @@ class MoveScheduler {
   PlacementSettings settings_;
   NodeWatch watch_;
   Instant next_round_at_ = kNever;
-  Revision rebalance_;  // RebalanceDefinition::begun_at of the rebalance running in the last step, if any
+  // Identifies the rebalance that was running in the last step, if any (RebalanceDefinition::begun_at).
+  Revision rebalance_;
   bool leads_ = false;  // this node was the leader and able to plan in the last step
 
   // The remaining fields are used only while this node is the leader.
   std::optional<Round> round_;
   std::deque<PlannedMove> waiting_;   // the moves of the last wave that have not been proposed yet
-  std::map<QueueId, Moving> moving_;  // the queues that are moving or about to
+  std::map<QueueId, Moving> moving_;  // the queues that are moving or about to move
   std::set<NodeId> without_room_;     // nodes that lacked disk space for a replica in the last round
   ProposalSeq last_proposal_ = 0;
   std::map<NodeId, Instant> removable_at_;  // when each drained, decommissioned node may be removed

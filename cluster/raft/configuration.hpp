@@ -14,7 +14,7 @@ namespace warren::raft {
 struct Member {
   NodeId id;
   MemberKind kind = MemberKind::none;
-  bool voter = false;  // otherwise a learner, which gets all entries but does not vote
+  bool voter = false;  // false for a learner, which receives all entries but does not vote
   MemberId member_id = 0;
   bool has_resigned = false;  // a former voter that resigned; cleared when it is promoted again
   friend bool operator==(const Member&, const Member&) = default;
@@ -31,7 +31,7 @@ struct Member {
 
 struct MembershipChange {
   enum class Op : std::uint8_t {
-    add,      // as a learner
+    add,      // a new member joins as a learner
     promote,  // a learner becomes a voter
     rejoin,   // a member that lost its state becomes a learner under a new member id
     remove,
@@ -39,8 +39,8 @@ struct MembershipChange {
   };
   Op op = Op::add;
   NodeId member;
-  MemberKind kind = MemberKind::none;  // for add
-  MemberId member_id = 0;              // for add and rejoin
+  MemberKind kind = MemberKind::none;  // the new member's kind; used only by Op::add
+  MemberId member_id = 0;              // the new member id; used only by Op::add and Op::rejoin
 };
 
 enum class MembershipError : std::uint8_t {
@@ -58,10 +58,10 @@ enum class MembershipError : std::uint8_t {
 class Configuration {
  public:
   Configuration() = default;
-  // Requires: unique ids.
+  // Requires: no two members have the same node id.
   explicit Configuration(std::vector<Member> members);
 
-  const std::vector<Member>& members() const { return members_; }  // sorted by id
+  const std::vector<Member>& members() const { return members_; }  // returns the members, sorted by node id
   const Member* find(NodeId id) const;
   bool is_voter(NodeId id, MemberId member_id) const;
   // The number of voters that form a quorum. With no voters it is 1, so an empty configuration never has a quorum.
@@ -108,7 +108,7 @@ class ConfigurationHistory {
     Index since;
     Configuration configuration;
   };
-  std::vector<Step> steps_;  // never empty
+  std::vector<Step> steps_;  // the configurations in log order; never empty
 };
 
 }  // namespace warren::raft

@@ -24,7 +24,8 @@ struct Persist {
   std::uint64_t sequence = 0;
   bool sync = false;
   HardState state;
-  std::optional<Snapshot> snapshot;   // replaces the previous one; entries that it covers may be deleted
+  // A snapshot that replaces the stored one; the entries that it covers may be deleted.
+  std::optional<Snapshot> snapshot;
   std::optional<Index> replace_from;  // delete stored entries from this index on, then append `entries`
   std::vector<Entry> entries;
 };
@@ -41,14 +42,15 @@ struct RestoreSnapshot {
 using StateMachineInput = std::variant<Apply, RestoreSnapshot>;
 
 enum class ProposalError : std::uint8_t {
-  not_leader,          // send the proposal to Status::leader instead
+  not_leader,          // this member is not the leader; send the proposal to Status::leader
   no_required_member,  // no member of the kind that the CommitRule requires is alive
   transferring_leadership,
-  overloaded,                 // the log is full or too many proposals are pending
-  too_large,                  // a limit of limits.hpp is exceeded
-  membership_change_pending,  // only one at a time, and only after the leader has committed an entry of its term
-  not_caught_up,              // a lagging learner cannot be promoted, and a lagging voter cannot become leader
-  not_allowed,                // see `membership_error`
+  overloaded,  // the log is full or too many proposals are pending
+  too_large,   // the proposal exceeds a limit in limits.hpp
+  // Another membership change is in progress, or the leader has not yet committed an entry of its term.
+  membership_change_pending,
+  not_caught_up,  // a lagging learner cannot be promoted, and a lagging voter cannot become leader
+  not_allowed,    // the membership change is invalid; ProposalRejected::membership_error says why
 };
 
 struct ProposalCommitted {  // the entry is committed, and the CommitRule is satisfied
@@ -68,7 +70,7 @@ using ProposalResult = std::variant<ProposalCommitted, ProposalRejected, Proposa
 struct RoleChanged {
   Role role = Role::follower;
   Term term = 0;
-  NodeId leader;  // none if unknown
+  NodeId leader;  // the current leader; unset if unknown
 };
 // The log has grown: the driver should take a snapshot of the state machine.
 struct SnapshotDue {};

@@ -11,7 +11,7 @@
 
 namespace warren::raft {
 
-// Chosen by the proposer and returned with the result.
+// Identifies a proposal. The proposer chooses the id, and Raft returns it with the result.
 using ProposalId = std::uint64_t;
 
 // A decoded message from another member.
@@ -25,7 +25,7 @@ struct Tick {};
 struct Proposal {
   ProposalId proposal_id = 0;
   EntryType type = EntryType::none;  // `command` or `guarded_command`
-  std::string command;               // at most limits::kCommandBytesMax
+  std::string command;               // the encoded command, of at most limits::kCommandBytesMax bytes
 };
 
 // A batch of at most limits::kProposalsMax proposals, which the leader replicates together.
@@ -44,7 +44,7 @@ struct RequiredMemberAlive {
   bool alive = false;
 };
 
-// While `on`, this member starts no election. It still votes and follows a leader.
+// While `on` is true, this member starts no election. It still votes and follows a leader.
 struct HoldElections {
   bool on = false;
 };
@@ -66,8 +66,8 @@ struct TransferLeadership {
   NodeId to;
 };
 
-// The state machine's snapshot after the entry at `index`, which it has applied. Requires: at most
-// limits::kSnapshotBytesMax.
+// Gives Raft a snapshot of the state machine, taken after it applied the entry at `index`. Requires: the snapshot is at
+// most limits::kSnapshotBytesMax bytes.
 struct SnapshotTaken {
   Index index = 0;
   SnapshotBytes bytes;
@@ -76,7 +76,8 @@ struct SnapshotTaken {
 // Orderly shutdown of a volatile member (one whose log is in memory). The member fsyncs its HardState, and from then on
 // neither votes nor acknowledges entries.
 struct Stop {
-  bool stores_tail = false;  // also store the entries after the last guarded command, which may be on no disk
+  // Also save the entries after the last guarded command (see CommitRule), which no disk may hold yet.
+  bool stores_tail = false;
 };
 
 using Input = std::variant<Receive, Tick, Propose, Persisted, RequiredMemberAlive, ChangeMembership, TransferLeadership,

@@ -27,14 +27,16 @@ class Log {
   // Requires: base().index < index <= last_index().
   const Entry& at(Index index) const;
 
-  // Returns the last entry up to `index` whose term is not above `term`: no later entry can match the other log.
+  // Returns the last entry at or before `index` whose term is at most `term`. No later entry can match a log whose
+  // entry at `index` has that term.
   LogId find_conflict_by_term(Index index, Term term) const;
 
   // Returns the entries from `first` on that fit the limits, but at least one if any exists. Requires: first >
   // base().index.
   std::vector<Entry> slice(Index first, std::size_t bytes_max, std::size_t count_max) const;
 
-  // Returns the entries after the last guarded command, or as many of the latest ones as fit in one message.
+  // Returns the entries after the last guarded command (one that is subject to the CommitRule). If they do not fit in
+  // one message, returns only the latest that do.
   LogTail unguarded_tail() const;
 
   // Requires: the entry follows the last one.
@@ -43,7 +45,7 @@ class Log {
   void truncate_after(Index index);
   // Deletes the entries up to `index`, which becomes the base. Requires: base().index <= index <= last_index().
   void compact_to(Index index);
-  // Deletes all entries and continues after a snapshot.
+  // Deletes all entries. The log continues after `base`, the last entry that a snapshot covers.
   void reset(LogId base);
 
  private:

@@ -19,10 +19,10 @@ class MemberLog {
 
   const Log& entries() const { return entries_; }
   const ConfigurationHistory& configurations() const { return configurations_; }
-  // The snapshot before the first entry. It may be neither durable nor applied yet.
+  // The snapshot that precedes the log's first entry. It may not be durable or applied yet.
   const Snapshot& snapshot() const { return snapshot_; }
 
-  // A configuration entry takes effect as soon as it is appended (Raft thesis, 4.1). Requires: the entry directly
+  // Appends an entry. A configuration entry takes effect immediately (Raft thesis, 4.1). Requires: the entry directly
   // follows the last one, and its configuration, if any, is valid.
   void append(Entry entry);
   void truncate_after(Index index);

@@ -18,7 +18,7 @@ struct MessageHeader {
   std::uint64_t generation = 0;  // generation of the sender's log; a receiver in another generation drops the message
   Term term = 0;
   std::uint64_t incarnation = 0;  // identifies the sending process
-  MemberId member_id = 0;         // the sender's member id, or the one under which it asks to join
+  MemberId member_id = 0;  // the sender's member id or, if it is not a member yet, the id that it asks to join with
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -30,7 +30,7 @@ struct MessageHeader {
   }
 };
 
-// Requests a vote in the header's term; a pre-vote asks about the term after it.
+// Requests a vote in the term of the message header. A pre-vote asks about the next term instead.
 struct VoteRequest {
   static constexpr RaftMessageTag kTag = RaftMessageTag::vote_request;
   bool pre_vote = false;
@@ -51,7 +51,7 @@ struct VoteResponse {
   static constexpr RaftMessageTag kTag = RaftMessageTag::vote_response;
   bool pre_vote = false;
   bool granted = false;
-  // Sent with a refused pre-vote by a member that cannot campaign itself: the entries that the candidate lacks.
+  // The entries that the candidate lacks. Sent with a refused pre-vote by a member that cannot campaign itself.
   LogTail tail = {};
 
   template <class Self, class Visitor>
@@ -64,7 +64,7 @@ struct VoteResponse {
   }
 };
 
-// Entries after `prev_log`. Without entries it is a heartbeat.
+// The leader's request to append the entries after `prev_log`. Without entries it is a heartbeat.
 struct AppendEntries {
   static constexpr RaftMessageTag kTag = RaftMessageTag::append_entries;
   LogId prev_log;
@@ -79,8 +79,9 @@ struct AppendEntries {
   }
 };
 
-// Accepted: `index` is the last entry known to match. Rejected: `index` is the missing previous entry, and
-// `conflict_hint` the last entry that may match.
+// A follower's reply to AppendEntries. If `accepted`, `index` is the last entry known to match the leader's log.
+// Otherwise `index` is the previous entry that the follower lacks, and `conflict_hint` is the last entry that may
+// match.
 struct AppendResponse {
   static constexpr RaftMessageTag kTag = RaftMessageTag::append_response;
   bool accepted = false;
@@ -99,7 +100,7 @@ struct InstallSnapshot {
   static constexpr RaftMessageTag kTag = RaftMessageTag::install_snapshot;
   LogId last;                 // the last entry that the snapshot covers
   std::string configuration;  // the encoded configuration in force at `last`
-  std::uint64_t total = 0;    // bytes of the snapshot
+  std::uint64_t total = 0;    // the size of the whole snapshot in bytes
   std::uint64_t offset = 0;
   std::string bytes;
 

@@ -21,15 +21,15 @@ class Outbox {
   // Ends a Raft step and returns the sequence number of the latest write. `persists`: the step issues a new write,
   // which will make the log durable up to index `last`.
   std::uint64_t end_step(bool persists, Index last);
-  // All writes up to this number are durable.
+  // Records that all writes up to this sequence number are durable.
   void on_persisted(std::uint64_t sequence);
   // Takes the next message whose writes are durable; false if there is none.
   bool take(OutboundMessage& message);
 
-  // Whether every write so far is confirmed.
+  // Whether all writes issued so far are durable.
   bool is_durable() const { return pending_writes_.empty(); }
   Index durable_index() const { return durable_index_; }
-  // The entries after `index` were deleted: they no longer count as durable.
+  // Records that the entries after `index` were deleted, so that they no longer count as durable.
   void on_truncated(Index index);
   // A snapshot has replaced the log, so no entry counts as durable until the next write completes.
   void on_log_replaced() { on_truncated(0); }
@@ -43,7 +43,7 @@ class Outbox {
     std::uint64_t sequence;
     Index last;
   };
-  std::vector<OutboundMessage> step_messages_;  // added during the current step
+  std::vector<OutboundMessage> step_messages_;  // the messages added during the current step
   std::deque<HeldMessage> held_messages_;
   std::deque<PendingWrite> pending_writes_;
   std::uint64_t last_write_ = 0;

@@ -13,7 +13,7 @@ namespace warren::raft {
 
 struct Peer {
   Progress progress;
-  Snapshot outgoing_snapshot;  // set while a snapshot is being sent to this member
+  Snapshot outgoing_snapshot;  // the snapshot that is being sent to this member, if any
 };
 
 class Peers {
@@ -23,7 +23,7 @@ class Peers {
   std::map<NodeId, Peer>& all() { return peers_; }
   Peer* find(NodeId id);
   const Peer* find(NodeId id) const;
-  // Adds and removes peers to match the configuration. `next` is the first entry to send to new ones.
+  // Adds and removes peers to match the configuration. `next` is the first entry to send to a new peer.
   void sync(const Configuration& configuration, Index next);
   void clear();
   // Records that the responding member is alive, and its member id. If that id differs from the one in the
@@ -37,7 +37,8 @@ class Peers {
   Index match_index(const Member& member) const;
   // The highest index that a majority of the voters has stored.
   Index quorum_index(const Configuration& configuration) const;
-  // The highest index that may be committed according to the history's last configuration.
+  // The highest index that may be committed under the latest configuration in `history`. `commit`: the current commit
+  // index.
   Index commit_index(const ConfigurationHistory& history, Index commit) const;
   // The highest index stored by any voter of the kind that the CommitRule requires.
   Index required_index(const Configuration& configuration) const;

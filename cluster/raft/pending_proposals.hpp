@@ -11,7 +11,8 @@ namespace warren::raft {
 
 class PendingProposals {
  public:
-  // Requires: the index is higher than those added before.
+  // Adds a proposal that was appended at `index`. `guarded`: it is subject to the CommitRule. Requires: `index` is
+  // higher than all indexes added before.
   void add(ProposalId proposal_id, Index index, bool guarded) {
     (guarded ? guarded_ : others_).push_back({proposal_id, index});
   }
@@ -27,7 +28,7 @@ class PendingProposals {
     ProposalId proposal_id;
     Index index;
   };
-  std::deque<Pending> guarded_;  // subject to the commit rule
+  std::deque<Pending> guarded_;  // the proposals that are subject to the CommitRule
   std::deque<Pending> others_;
 };
 

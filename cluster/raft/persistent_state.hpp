@@ -14,16 +14,17 @@ namespace warren::raft {
 // The Raft state that must survive a restart. A volatile member (one whose log is in memory) stores nothing else.
 struct HardState {
   Term term = 0;
-  NodeId vote;                // candidate that got the vote in `term`
-  LogId last_acked;           // volatile members: the last acknowledged entry
-  std::uint64_t boot_id = 0;  // volatile members: the operating system's boot id at the time of writing
-  MemberId member_id = 0;     // this node's member id, or the one under which it asks to join
-  bool promoted = false;      // a committed or stored configuration made this node a voter under `member_id`
-  // Volatile members only: this state was fsynced as the last write of an orderly stop, so it is valid even after a
-  // reboot.
+  NodeId vote;       // the candidate that this member voted for in `term`
+  LogId last_acked;  // the last entry that this member acknowledged; set only if its log is in memory
+  // The operating system's boot id when this state was written; used only if the log is in memory.
+  std::uint64_t boot_id = 0;
+  MemberId member_id = 0;  // this node's member id or, if it is not a member yet, the id that it asks to join with
+  bool promoted = false;   // a committed or stored configuration made this node a voter under `member_id`
+  // This state was fsynced as the last write of an orderly stop, so it is valid even after a reboot. Set only by a
+  // member whose log is in memory.
   bool is_final = false;
-  // Volatile members only: the last log entries, saved at an orderly stop. Kept after the restart until the in-memory
-  // log contains these entries again.
+  // The last log entries, saved at an orderly stop by a member whose log is in memory. They are kept after the restart
+  // until the log contains them again.
   LogTail tail = {};
   friend bool operator==(const HardState&, const HardState&) = default;
 
@@ -45,8 +46,8 @@ struct HardState {
 // The state machine's state after applying the entry `last`. The bytes are stored separately.
 struct Snapshot {
   LogId last;
-  Configuration configuration;  // in force at `last`
-  SnapshotBytes bytes;          // none: the empty state before the first entry
+  Configuration configuration;  // the configuration in force at the entry `last`
+  SnapshotBytes bytes;          // the encoded state; null for the empty state before the first entry
   std::size_t size() const { return bytes ? bytes->size() : 0; }
 };
 

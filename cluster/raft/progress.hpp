@@ -21,7 +21,7 @@ class Progress {
   explicit Progress(Index next) : next_(next) {}
 
   State state() const { return state_; }
-  Index match() const { return match_; }  // the member has all entries up to this index
+  Index match() const { return match_; }  // the member's log matches the leader's up to this index
   Index next() const { return next_; }    // index of the next entry to send
   std::uint64_t incarnation() const { return incarnation_; }
   MemberId member_id() const { return member_id_; }
@@ -33,7 +33,8 @@ class Progress {
   bool take_active();
 
   bool can_send() const;
-  // Entries up to `last` were sent. In `probe` and `snapshot` nothing more is sent until the response.
+  // Records that entries up to `last` were sent. In the states `probe` and `snapshot`, nothing more is sent until the
+  // member responds.
   void on_sent(Index last);
   // The index of the last entry sent, including entries sent beyond the in-flight window.
   Index last_sent() const { return std::max(last_sent_, next_ - 1); }
@@ -42,10 +43,10 @@ class Progress {
   // Records that entries up to `last` were sent although can_send() is false. They are sent again once the window
   // reopens.
   void on_sent_beyond_window(Index last, std::size_t bytes);
-  // The member has all entries up to `index`. Returns whether `match` has grown.
+  // Records that the member has stored all entries up to `index`. Returns whether match() has grown.
   bool on_match(Index index);
-  // The member does not have the entry `rejected`; the logs may match at `hint`. Returns false for an outdated
-  // response.
+  // Records that the member lacks the entry at `rejected`, and that the logs may match at `hint`. Returns false for an
+  // outdated response.
   bool on_reject(Index rejected, Index hint);
 
   // Starts to send the snapshot at `index` from its first byte.
@@ -63,7 +64,7 @@ class Progress {
   Index match_ = 0;
   Index next_ = 0;
   std::deque<Index> in_flight_;  // last index of each unacknowledged AppendEntries
-  Index last_sent_ = 0;          // 0: nothing was sent since the last rejection
+  Index last_sent_ = 0;          // the index of the last entry sent; 0 if nothing was sent since the last rejection
   std::size_t bytes_beyond_window_ = 0;
   bool paused_ = false;
   bool active_ = false;

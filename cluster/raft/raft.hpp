@@ -33,8 +33,9 @@ struct InitialState {
   std::optional<HardState> state;
   // The snapshot read from disk. A volatile member has only the founding snapshot, and only at its first start.
   Snapshot snapshot;
-  std::vector<Entry> entries;  // requires: no gap, neither between entries nor after the snapshot
-  Index applied = 0;           // index of the last entry that the state machine has applied
+  // The stored log. Requires: no gap between entries or after the snapshot.
+  std::vector<Entry> entries;
+  Index applied = 0;  // index of the last entry that the state machine has applied
   // The lowest term in which this process may campaign until it has seen a leader. If all members were restored from
   // old disk snapshots, they would otherwise reuse terms, and two different entries could get the same id. If this
   // value is derived from a clock, the restored members' new log outranks the log that they lost, and a member that
@@ -59,7 +60,7 @@ struct Status {
   // The leader's log contradicts entries that are committed here, so this member does not follow it. That cannot
   // happen unless other members have lost what they had stored.
   bool has_diverged = false;
-  LogId required = {};  // this member votes only for a candidate whose log reaches this entry
+  LogId required = {};  // this member votes only for a candidate whose log is at least as up to date as this entry
 };
 
 HardState founding_state(const Configuration& founders, NodeId self, std::uint64_t boot, LogStorage storage);
@@ -77,12 +78,12 @@ class Raft {
   Term term() const { return state_.term; }
   const Configuration& configuration() const { return log_.configurations().current(); }
   const Log& log() const { return log_.entries(); }
-  // The snapshot before the log's first entry. It may be neither durable nor applied yet.
+  // The snapshot that precedes the log's first entry. It may not be durable or applied yet.
   const Snapshot& snapshot() const { return log_.snapshot(); }
 
  private:
   struct Transfer {  // a leadership transfer
-    NodeId to;       // none: no transfer is in progress
+    NodeId to;       // the voter that is to become leader; unset if no transfer is in progress
     ProposalId proposal_id = 0;
     Instant ends_at = kNever;
   };
@@ -171,7 +172,7 @@ class Raft {
   std::optional<HardState> persisted_state_;
   MemberLog log_;
   Outbox outbox_;
-  // A volatile member has not yet received all entries that it acknowledged before its restart.
+  // This member keeps its log in memory, and has not yet regained all entries that it acknowledged before its restart.
   bool log_incomplete_ = false;
 
   Role role_ = Role::follower;
@@ -182,11 +183,12 @@ class Raft {
   bool required_member_alive_ = false;
   bool holds_elections_ = false;
   Term diverged_in_ = 0;  // the last term whose leader contradicted an entry committed here
-  Term first_term_ = 0;   // see InitialState; 0 once a leader is known
+  // The lowest term in which this process may campaign (InitialState::first_term); 0 once a leader is known.
+  Term first_term_ = 0;
   IncomingSnapshot incoming_snapshot_;
 
   // Candidate and leader state.
-  std::map<NodeId, bool> votes_;  // by voter that has responded in the current election: whether it granted its vote
+  std::map<NodeId, bool> votes_;  // whether each voter that has responded in the current election granted its vote
   Peers peers_;
   PendingProposals pending_proposals_;
   Transfer transfer_;

@@ -9,7 +9,8 @@
 
 namespace warren::raft {
 
-// A group's requirement beyond a majority of its voters. Without a required kind it is plain Raft.
+// A condition that some Raft entries must meet in addition to being stored by a majority of the voters. If `required`
+// is none, the group is plain Raft.
 struct CommitRule {
   // Guarded commands and membership changes are rejected while no member of this kind is alive, and acknowledged only
   // after a voter of this kind has stored them. The last such voter cannot be removed, but it can always rejoin and be
@@ -23,7 +24,7 @@ struct RaftSettings {
   Instant heartbeat_ms = 100;
   Instant election_ms = 1000;     // minimum election timeout; the maximum is twice as long
   Instant election_delay_ms = 0;  // extra timeout for members that should lead only as a last resort
-  // Entries between snapshots, multiplied by the last snapshot's size in MiB, rounded up.
+  // A snapshot is due after this many entries times the last snapshot's size in MiB (rounded up).
   std::size_t snapshot_every_entries = 10'000;
   // Entries kept in memory after compaction, so that a slightly lagging member needs no snapshot.
   std::size_t trailing_entries = 1'000;

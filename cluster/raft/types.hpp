@@ -36,7 +36,8 @@ enum class MemberKind : std::uint8_t { none, last = 255 };
 // last acknowledged entry to disk.
 enum class LogStorage : std::uint8_t { disk, memory };
 
-// Raft itself writes no-ops and configurations. A CommitRule applies to configurations and guarded commands.
+// The kind of a log entry. Raft itself writes no-ops and configurations. A *guarded* command, like a configuration,
+// must also satisfy the CommitRule.
 enum class EntryType : std::uint8_t { none, noop, configuration, guarded_command, command };
 
 struct Entry {

@@ -19,7 +19,7 @@ JsonList permission_rows(const broker::Catalog& catalog, std::string_view vhost)
 JsonList user_permission_rows(const broker::Catalog& catalog, std::string_view user);
 JsonList topic_permission_rows(const broker::Catalog& catalog, std::string_view vhost);
 JsonList user_topic_permission_rows(const broker::Catalog& catalog, std::string_view user);
-// The limits that are set, by names such as "max-queues".
+// Returns the limits that are set, keyed by names such as "max-queues".
 JsonMap limits_map(const broker::VhostLimits& limits);
 JsonMap limits_map(const broker::UserLimits& limits);
 // Returns a row for each vhost that has limits. The limits are JSON text.

@@ -17,7 +17,7 @@ struct SessionListing {
   const broker::session::Session& session;
   SampleRanges samples = {};
   std::int64_t consumer_timeout_ms = 0;  // the node's consumer_timeout; 0 if disabled
-  bool has_alarm = false;                // the next publish blocks the connection
+  bool has_alarm = false;                // a resource alarm is active, so the next publish blocks the connection
   broker::StatsInterval now = 0;
   Instant now_ms = 0;
 };
@@ -52,7 +52,7 @@ void keep_oldest_unacked(Rows& rows);
 // Returns a cluster-wide identifier of a consumer, which is also the sort key of its row.
 std::string consumer_key(const SessionRef& session, ChannelNumber channel, broker::ConsumerId consumer);
 
-// Count the publishes and acks of a transaction that wait for tx.commit.
+// Return how many publishes and acks of the channel's transaction are waiting for tx.commit.
 std::size_t uncommitted_publishes(const broker::session::Channel& channel);
 std::size_t uncommitted_acks(const broker::session::Channel& channel);
 
@@ -79,7 +79,8 @@ bool matches_query(const ShardQuery& query, const broker::session::SessionState&
 // Builds the rows of one session at a time. A session with many channels or consumers takes several steps.
 class SessionRows {
  public:
-  // Whether the last add_rows() stopped within its session. If not, the next call starts a new session.
+  // Whether the last add_rows() stopped before it had listed the whole session. If not, the next call starts a new
+  // session.
   bool is_midway() const { return !unlisted_.empty(); }
   // Adds rows of the session until the work budget is spent. Requires: the query is for connections, channels,
   // consumers or unacked messages.
@@ -88,7 +89,7 @@ class SessionRows {
  private:
   struct Item {
     ChannelNumber channel;
-    broker::ConsumerId consumer;  // only for a query of consumers
+    broker::ConsumerId consumer;  // the consumer to list; set only if the query is for consumers
   };
   void find_items(const ShardQuery& query, const broker::session::Session& session);
 

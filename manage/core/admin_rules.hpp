@@ -14,19 +14,20 @@
 
 namespace warren::manage {
 
-// credential_validator.*: the requirement for new passwords. Hashes cannot be checked.
+// The requirement for new passwords (credential_validator.*). A password given as a hash cannot be checked.
 struct PasswordRule {
   enum class Kind : std::uint8_t { none, min_length, pattern };
 
   Kind kind = Kind::none;
-  std::size_t min_length = 5;  // in bytes
-  std::string pattern = {};    // a valid regular expression
+  std::size_t min_length = 5;  // the minimum password length in bytes
+  std::string pattern = {};    // the regular expression that passwords must match; always valid
 
   // Returns why the password is rejected, or nullopt if it is accepted.
   std::optional<std::string> check(std::string_view password) const;
 };
 
-// default_limits.* and default_policies.*: what a new vhost gets. All patterns are valid regular expressions.
+// The limits and policies that a new vhost receives (default_limits.* and default_policies.*). All patterns are valid
+// regular expressions.
 struct VhostDefaults {
   struct Limits {
     std::string vhost_pattern = {};
@@ -48,11 +49,12 @@ struct VhostDefaults {
 struct AdminRules {
   PasswordRule passwords = {};
   VhostDefaults new_vhosts = {};
-  // management.restrictions.*: changes that the routes of the HTTP API refuse, also to administrators.
+  // Whether the HTTP API refuses changes to operator policies and to queue members, even from administrators
+  // (management.restrictions.*).
   bool locks_operator_policies = false;
   bool locks_members = false;
-  access::LoginRules logins = {};  // a copy of the rules for clients, for operations that test authentication
-  Platform platform = {};          // for doctor's suggested fixes
+  access::LoginRules logins = {};  // a copy of the clients' login rules, for operations that test authentication
+  Platform platform = {};          // how the node was started, which determines the fixes that doctor suggests
 };
 
 // The rules of a node that configures none of these settings.

@@ -18,8 +18,8 @@ namespace warren::manage {
 // A method received from the broker, with its message if it carries one.
 struct AmqpReply {
   amqp::MethodId id;
-  std::string arguments;            // decode with amqp::decode()
-  broker::MessageRef message = {};  // the body may be truncated
+  std::string arguments;            // the method's encoded arguments, for amqp::decode()
+  broker::MessageRef message = {};  // the message, if the method carries one; its body may be truncated
   std::uint64_t body_bytes = 0;     // the body size before truncation
 };
 
@@ -67,10 +67,11 @@ class AmqpTask {
   static constexpr ChannelNumber kChannel = shovel::kDataChannel;
   static constexpr std::size_t kKeptBytesMax = 64 << 20;
 
-  NodeId queue_owner;                     // the owner of queues that the task declares; if unset, their locator decides
-  bool is_health_check = false;           // see broker::session::SessionState::is_user
+  NodeId queue_owner;  // the node that will own the queues that the task declares; if unset, the queue locator decides
+  bool is_health_check = false;  // the task is a health check, so its activity does not decide who wins a split brain
   std::size_t body_bytes_max = SIZE_MAX;  // message bodies in replies are truncated to this size
-  bool is_migration = false;              // the task publishes like broker::session::LinkRole::migration
+  // Publishes go to the channel's last declared queue, whatever their routing (LinkRole::migration).
+  bool is_migration = false;
   // The time limit for all steps together. Like any client request, a step can wait longer than this for an
   // unresponsive node.
   std::int64_t timeout_ms = 30'000;
@@ -92,7 +93,7 @@ class AmqpTaskRunner {
   shovel::Client& client() { return client_; }
   // Whether the task has ended, so that the socket can be closed.
   bool finished() const { return client_.failure() != nullptr; }
-  // Requires: finished().
+  // Returns the task's replies, or why it failed. Requires: finished().
   AmqpTaskResult take_result();
 
  private:
@@ -104,7 +105,7 @@ class AmqpTaskRunner {
   const Now now_ = {};  // never advances: the driver enforces the task's time limit
   shovel::Client client_;
   std::size_t next_step_ = 0;
-  std::size_t awaited_ = 0;  // replies that the current step still needs
+  std::size_t awaited_ = 0;  // the number of replies that the current step still needs
   std::uint64_t published_ = 0;
   std::set<std::uint64_t> unconfirmed_;  // sequence numbers of unconfirmed publishes
   AmqpReplies replies_;

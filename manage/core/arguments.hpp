@@ -20,10 +20,10 @@ struct Parameter {
 // The arguments, the options and the vhost of the operation.
 std::vector<Parameter> parameters_of(const Operation& operation);
 
-// Converts a value of an HTTP request. The error names the parameter.
+// Converts a value from an HTTP request to the parameter's type. The error names the parameter.
 Result<JsonValue, AdminError> typed_value(const Parameter& parameter, const JsonValue& value);
 
-// Converts the words of a command line. Requires: check_arguments() accepts them.
+// Converts command-line words to the types that the operation declares. Requires: check_arguments() accepts them.
 Result<JsonMap, AdminError> typed_words(const Operation& operation, const JsonMap& words);
 
 // Splits a comma-separated string such as "a, b", dropping empty parts.

@@ -23,10 +23,10 @@ struct CatalogScan {
   std::vector<ExchangeId> exchanges = {};
   Visit<broker::QueueDefinition> on_queue = {};
   Visit<broker::Exchange> on_exchange = {};
-  // Called after the last visit, and may take the rows. If null, the rows are the result.
+  // Computes the request's next step from the rows after the last visit. If null, the rows are the result.
   std::function<RequestStep(Rows& rows, const AdminContext& context)> finish = {};
   Rows rows = {};
-  // For visits that list bindings: the object is visited again while the cursor is midway.
+  // The position in the current object's bindings. The scan visits the object again until all are listed.
   BindingCursor bindings = {};
   WorkBudget work = {};  // the budget of the current step
 };
@@ -35,7 +35,7 @@ struct CatalogScan {
 std::vector<QueueId> queues_in(const broker::Catalog& catalog, std::string_view vhost);
 std::vector<ExchangeId> exchanges_in(const broker::Catalog& catalog, std::string_view vhost);
 
-// Selects queues by the arguments "vhost_pattern" and "queue_pattern". An absent one matches every name.
+// Selects queues by the arguments "vhost_pattern" and "queue_pattern". An absent pattern matches every name.
 class QueuePatterns {
  public:
   // Requires: check_patterns() accepts both patterns.

@@ -8,8 +8,9 @@
 
 namespace warren::manage {
 
-// Every step visits all objects, but reads only those of its slice: visiting an object does not touch its memory. An
-// object that exists during all steps is read exactly once, whatever else changes meanwhile.
+// Divides catalog objects into slices, one per step. Every step iterates over all objects, which does not touch their
+// memory, but reads only the objects in its slice. An object that exists during all steps is read exactly once,
+// whatever else changes meanwhile.
 class CatalogSlices {
  public:
   // `objects`: the approximate number of objects. `per_slice`: how many of them one step may read.

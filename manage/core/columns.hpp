@@ -57,9 +57,9 @@ constexpr std::optional<FieldType> field_type_of() {
 template <class Listing>
 class CellValue {
  public:
-  // Without a function the cell is null.
+  // Creates a column function whose cell is always null.
   constexpr CellValue() : get_(+[](const Listing&) { return JsonValue(); }) {}
-  // Requires: `Cell` is one of the types of Function.
+  // Wraps a function pointer. Requires: its return type `Cell` is one that the variant `Function` supports.
   template <class Cell>
   constexpr CellValue(Cell (*get)(const Listing&)) : get_(get), type_(field_type_of<Cell>()) {}
   // `Get`: a lambda without captures that takes the listing and returns something that json_of_cell() converts.
@@ -91,7 +91,8 @@ struct Column {
   using Object = Listing;
 
   ColumnSpec spec;
-  // Empty if the row only shows the cell of an earlier row in another field, or if a later step fills the cell.
+  // Computes the cell. Empty if this entry only exposes an earlier column under another API field, or if a later step
+  // fills the cell.
   CellValue<Listing> value;
 };
 
@@ -121,7 +122,8 @@ JsonMap select_columns(const Table& table, const ColumnNames& wanted,
   return cells;
 }
 
-// Returns the spec with the type of its field: the declared one, or else that of the first row with its name.
+// Returns `spec` with its field type set. If it declares no type, the type comes from the table's first column of the
+// same name.
 template <class Table>
 constexpr ColumnSpec with_field_type(const Table& table, ColumnSpec spec) {
   for (const auto& column : table)

@@ -16,7 +16,8 @@
 
 namespace warren::manage {
 
-// `get` extracts the counter from one element of `values`.
+// Returns a counter's cell: a number if `values` has one element, otherwise a list of numbers. `get` extracts the
+// counter from one element.
 template <class Values, class Get>
 JsonValue counter_cell(const std::vector<Values>& values, const Get& get) {
   if (values.size() == 1) return get(values.front());
@@ -62,7 +63,7 @@ JsonMap size_counts(const broker::MessageSizes& sizes);
 // ---- sums ----
 
 // Adds the numbers in `more` to `sum`, recursing into lists and objects. Strings and booleans are replaced. Requires:
-// both have the same shape, or `sum` is null.
+// both values have the same shape, or `sum` is null.
 void add_cells(JsonValue& sum, const JsonValue& more);
 
 // When a queue or channel was last used. Both fields are 0 if no history is kept.

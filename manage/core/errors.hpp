@@ -15,7 +15,7 @@ namespace warren::manage {
 // The errors of operations that need a running broker or a stopped one.
 AdminError app_must_run();
 AdminError app_must_stop();
-// The cluster has not answered in time: the outcome is unknown.
+// The error for a request that the cluster did not answer in time, so that its outcome is unknown.
 AdminError timed_out();
 
 // Converts the error of a membership change. The details of `would_lose` are maps with "vhost" and "name".

@@ -15,7 +15,7 @@ class Exposition {
   static constexpr std::string_view kContentType = "text/plain; version=0.0.4; charset=utf-8";
   static constexpr std::size_t kPieceBytes = 64 << 10;
 
-  // Requires: the samples are complete.
+  // Requires: all values of the scrape have been added to `samples`.
   explicit Exposition(MetricSamples samples) : samples_(std::move(samples)) {}
 
   // Appends the next piece, of about kPieceBytes. Returns whether more pieces follow.
@@ -24,7 +24,7 @@ class Exposition {
  private:
   void start_metric(const Metric& metric, std::string& out);
   void write_histogram(const broker::MessageSizes& sizes, std::string& out) const;
-  // Returns false if objects are left for the next piece.
+  // Writes the selected metric's line for each object. Returns false if objects are left for the next piece.
   bool write_objects(const MetricSamples::Selected& selected, std::size_t end, std::string& out);
   void write_line(std::string_view labels, double value, std::string& out) const;
 

@@ -16,7 +16,7 @@ class LabelWriter {
  public:
   explicit LabelWriter(std::string& out) : out_(out) {}
 
-  // Escapes the value.
+  // Appends one label, escaping its value.
   LabelWriter& add(std::string_view name, std::string_view value);
 
  private:

@@ -67,7 +67,7 @@ struct NodeStats {
   std::size_t queues_without_node = 0;  // queues whose owner is no longer a member
   std::size_t suspended_queues = 0;     // queues suspended with --suspend-queue
   std::optional<RegistryStats> service_registry = {};  // nullopt if the registry is disabled
-  bool has_stale_definitions = false;                  // the node withholds confirms
+  bool has_stale_definitions = false;  // the node's definitions may be outdated, so it withholds confirms
   std::uint64_t alarms_raised = 0;
 };
 // Counters of messages delivered to clients, for one queue type.
@@ -76,7 +76,7 @@ struct QueueTypeStats {
   std::string_view type;
 };
 struct DeadLetterStats {
-  const std::array<std::uint64_t, 4>& dead;  // indexed by DeathReason
+  const std::array<std::uint64_t, 4>& dead;  // dead-lettered message counts, indexed by DeathReason
   std::uint64_t confirmed = 0;
   std::string_view strategy;
 };

@@ -15,7 +15,7 @@
 
 namespace warren::manage {
 
-// Values of some objects, stored compactly: a node may have 100,000 queues.
+// The metric values and labels of up to kObjectsMax objects, stored compactly because a node may have 100,000 queues.
 struct SamplePage {
   static constexpr std::size_t kObjectsMax = 1000;
 
@@ -36,23 +36,24 @@ struct AggregatedSample {
 
   MetricSource source;
   MetricLabels labels;
-  double value;  // a minimum or maximum is kNoSample until some object has a value
+  // The aggregate so far. A minimum or maximum is kNoSample until some object contributes a value.
+  double value;
 };
 
 // The values of all objects of one kind.
 struct ObjectSamples {
   std::vector<MetricSource> listed;  // the metrics with a value for each object
   std::vector<SamplePage> pages;
-  std::vector<AggregatedSample> aggregated;  // the other metrics
+  std::vector<AggregatedSample> aggregated;  // the metrics with one value for all objects together
 };
 
 class MetricSamples {
  public:
   struct Selected {
     const Metric* metric;
-    std::size_t kind = 0;  // the kind of its objects: the index of the metric's source type
+    std::size_t kind = 0;  // the kind of object that the metric describes, as an index into the MetricSource variant
     bool is_listed = false;
-    std::size_t column = 0;  // the metric's index within the samples of that kind
+    std::size_t column = 0;  // the metric's index among the samples for that kind of object
   };
 
   explicit MetricSamples(ScrapeRequest request);

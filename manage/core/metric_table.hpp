@@ -25,7 +25,7 @@ enum class MetricLabels : std::uint8_t {
   protocol,  // like `none`, but with the label `protocol`
 };
 
-// The value of an object that currently has no series. A sum that includes it has no series either.
+// Marks a metric value as absent, so that the object gets no time series. A sum that includes this value is absent too.
 inline constexpr double kNoSample = std::numeric_limits<double>::quiet_NaN();
 
 template <class Object>
@@ -43,18 +43,20 @@ using MetricSource = std::variant<InfoLabels, SizeHistogram, MetricValue<NodeSta
 
 struct Metric {
   std::string_view family;  // the family to request from /metrics/detailed; empty if that registry omits the metric
-  std::string_view name;    // without the registry's prefix, which is not added to Erlang VM metrics
+  // The metric's name without the registry's prefix. Erlang VM metrics get no prefix.
+  std::string_view name;
   MetricType type;
   std::string_view help;
   MetricLabels labels;
   MetricSource source;
-  // The value in the aggregated registry; if null, the sum of all objects. Counters need it, because their sum would
-  // decrease when an object is deleted.
+  // Computes the value for the aggregated registry; if null, the values of all objects are summed. Counters need this
+  // function, because their sum would decrease when an object is deleted.
   MetricValue<NodeStats> total = nullptr;
 };
 
-// A metric that belongs to several families has one row per family.
-std::span<const Metric> info_metrics();     // reported in every registry
+// These functions return the rows of the metric table. A metric that belongs to several families has one row per
+// family.
+std::span<const Metric> info_metrics();     // metrics that every registry reports
 std::span<const Metric> metrics();          // metrics of this node and its objects, in scrape order
 std::span<const Metric> cluster_metrics();  // metrics of definitions, reported in /metrics/detailed only
 
@@ -98,7 +100,7 @@ std::span<const Metric> link_metrics();
 
 // ---- value functions shared by several metric files ----
 
-// `Get`: a lambda without captures that takes the object and returns a number.
+// Wraps a lambda as a MetricSource. `Get`: a lambda without captures that takes the object and returns a number.
 template <class Object, class Get>
 constexpr MetricSource metric_source(Get) {
   static_assert(std::is_empty_v<Get>, "a pointer to a function would be lost");

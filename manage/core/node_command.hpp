@@ -35,19 +35,22 @@ struct ChangeCatalogTogether {
 // Proposes several changes. The reply is sent after the last change or the first error.
 struct ImportDefinitions {
   std::vector<ImportCommand> commands;
-  std::deque<registry::Call> registry_calls = {};  // run after the commands
+  std::deque<registry::Call> registry_calls = {};  // the service registry calls to run after the commands
   ImportReport report = {};
-  bool returns_counts = false;  // if false, the result contains only the warnings, if any
+  // Whether the result includes counts of the definitions. If false, it contains only the warnings, if any.
+  bool returns_counts = false;
 };
 // Reads a definitions file, and then executes its commands.
 struct ImportFile {
   std::string json;
-  std::string vhost;  // see ImportContext::only
+  // The existing vhost into which a single-vhost file is imported; empty if the file covers all vhosts.
+  std::string vhost;
   std::uint32_t salt = 0;
-  bool is_balanced = false;  // see ImportContext::is_balanced
+  bool is_balanced = false;  // places each queue without its own locator on the node with the fewest queues
   // The file comes from load_definitions, so the changes are attributed to the broker.
   bool is_from_configuration = false;
-  bool returns_counts = false;  // see ImportDefinitions::returns_counts
+  // Whether the result includes counts of the definitions. If false, it contains only the warnings, if any.
+  bool returns_counts = false;
 };
 
 struct StopProcess {};
@@ -70,7 +73,7 @@ struct ReloadClusterSecret {};
 // Writes a backup of the cluster to a new or empty directory on this node's host.
 struct WriteBackup {
   std::string directory;
-  bool is_node_only = false;       // copies the data directory of this node instead
+  bool is_node_only = false;       // copies only this node's data directory, instead of backing up the cluster
   bool skips_unavailable = false;  // leaves out the messages of unavailable queues instead of failing
 };
 
@@ -113,7 +116,7 @@ struct GetProcessInfo {
 using ProcessCommand = std::variant<RotateLogs, SetLogLevel, SetConsumerTimeout, ReloadConfiguration, AcceptClients,
                                     ReleaseMemory, ReadLog, GetProcessInfo>;
 
-// The replies are ClusterStatus and ProcessStatus.
+// Request the status of the cluster or of this process. The replies are ClusterStatus and ProcessStatus.
 struct GetClusterStatus {};
 struct GetProcessStatus {};
 

@@ -10,7 +10,7 @@ namespace warren::manage {
 
 // All operations, in the order of the help.
 std::span<const Operation> operations();
-// Returns null if there is no such operation.
+// Returns the operation with this name, or null if there is none.
 const Operation* find_operation(std::string_view name);
 
 // Returns the first step of a warrenctl command, whose argument values are still command-line words. The step is an

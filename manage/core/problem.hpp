@@ -16,7 +16,7 @@ namespace warren::manage {
 enum class Severity : std::uint8_t {
   critical,  // clients are refused or blocked, or messages are unavailable
   warning,   // messages may be lost, or one more failure would be critical
-  notice,    // may be intentional
+  notice,    // the condition may be intentional
 };
 
 // A suggested fix for a problem.
@@ -25,7 +25,7 @@ struct Remedy {
   std::vector<std::string> commands = {};  // shell commands, to run in this order
   std::string loss = {};                   // the data that the fix destroys, if any
   std::string node = {};                   // the node on whose host the commands must run; empty for any running node
-  std::string pod_text = {};               // if not empty, replaces the text and the warrenctl commands on Kubernetes
+  std::string pod_text = {};  // on Kubernetes, replaces `text` and the warrenctl commands; ignored if empty
 };
 
 // An object that a problem refers to and that has a page in the management UI.
@@ -34,21 +34,22 @@ struct ProblemObject {
 
   Type type = Type::queue;
   std::string name;
-  std::string vhost = {};  // set for a queue or exchange
+  std::string vhost = {};  // the vhost of a queue or exchange; otherwise empty
 
   auto operator<=>(const ProblemObject&) const = default;
 };
 
-// Adds an object to a problem that concerns many. Keeps only the first ten by name, without duplicates.
+// Adds an object to a problem's list of affected objects. Keeps only the first ten by name, without duplicates.
 void add_linked_object(std::vector<ProblemObject>& objects, ProblemObject object);
 
 struct Problem {
   std::string text;
-  std::vector<Remedy> remedies;  // the safest first
+  std::vector<Remedy> remedies;  // the suggested fixes, safest first
   std::string vhost = {};        // if not empty, only users of this vhost see the problem
-  bool is_confidential =
-      false;  // visible to administrators only: quotes the log or configuration, or could help an attacker
-  std::vector<ProblemObject> objects = {};  // users see only the objects in their own vhosts
+  // Only administrators see the problem, because it quotes the log or configuration, or could help an attacker.
+  bool is_confidential = false;
+  // The affected objects. Users see only those in their own vhosts.
+  std::vector<ProblemObject> objects = {};
 };
 
 // Adds a node to the objects of the problem.
@@ -63,8 +64,8 @@ class ProblemList {
   // If `only` is set, the list keeps only the problems about that object.
   explicit ProblemList(const std::optional<ProblemObject>& only);
 
-  // Adds the Problem that describe() returns. Beyond the limit, describe() is called only if the list is for one
-  // object.
+  // Adds the Problem that describe() returns. Once the rule has kPerRuleMax problems, further ones are only counted and
+  // describe() is not called, unless the list is restricted to one object.
   template <class Describe>
   void add(std::string_view rule, Severity severity, const Describe& describe) {
     if (Findings& findings = findings_of(rule, severity); !only_ && findings.shown.size() == kPerRuleMax)
@@ -78,7 +79,7 @@ class ProblemList {
   void append_rows(Rows& rows) const;
   void add_rows(const Rows& rows);
 
-  // Applies fit_remedy() to all problems. Must be called before report().
+  // Adapts all suggested fixes to the platform with fit_remedy(). Must be called before report().
   void fit_remedies(const Platform& platform, std::string_view self);
 
   // Returns the result of doctor: "problems" by severity, "omitted" by rule, "failed", and "message". The message

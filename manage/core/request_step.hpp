@@ -23,7 +23,7 @@
 
 namespace warren::manage {
 
-// Conditions that limit the node.
+// Conditions that currently keep this node from serving normally.
 struct NodeCondition {
   std::string waits_for = {};    // why the node is not serving yet; empty if it serves or was stopped
   std::string no_majority = {};  // describes the missing members; empty if the node reaches a majority
@@ -35,14 +35,14 @@ struct NodeCondition {
 // The node's state as a handler sees it. Valid for one step only.
 struct AdminContext {
   const broker::Catalog& catalog;
-  RequestUserPtr user;    // not null
+  RequestUserPtr user;    // the user who made the request; never null
   std::string_view node;  // the name of this node
   bool app_running = true;
-  std::uint32_t salt = 0;  // random, for a password hash
+  std::uint32_t salt = 0;  // a random salt for hashing a password
   NodeCondition condition = {};
   WallSeconds now_s = 0;
   std::function<ClusterStatus()> cluster_status = [] { return ClusterStatus(); };
-  // Set even if the registry is disabled; null until the node has started.
+  // This node's service registry. It is set even if the registry is disabled, but null until the node has started.
   const registry::Registry* node_registry = nullptr;
   const AdminRules& rules = kNoAdminRules;
 };
@@ -58,7 +58,7 @@ struct NodeCommandStep {
   JsonMap arguments = {};
   // Extracts the result from the process status. If null, the whole status is the result.
   AdminResult (*select_process_result)(const ProcessStatus&, const JsonMap& arguments) = nullptr;
-  // Continues with the result, after other work of the shard. If null, the result ends the request.
+  // Continues the request with the result, after the shard has done other work. If null, the result ends the request.
   std::function<RequestStep(AdminResult result, const AdminContext& context)> resume = {};
 };
 
@@ -89,14 +89,14 @@ struct ShardQueryStep {
   JsonMap arguments = {};
 };
 
-// The request continues after other work of the shard.
+// Pauses the request so that the shard can do other work, and then continues it with `resume`.
 struct LaterStep {
   std::function<RequestStep(const AdminContext& context)> resume;
   // If set, runs on another thread before the request resumes. For long work on data that only this request uses.
   std::function<void()> compute = {};
 };
 
-// Sends a call to this node's registry, with the permissions of the request's user, who must be a local one.
+// Sends a call to this node's service registry with the permissions of the request's user, who must be a local user.
 struct RegistryStep {
   registry::Call call;
   bool is_change = false;  // if true, the request is written to the audit log
@@ -109,14 +109,14 @@ struct BackendStep {
   std::function<RequestStep(const access::BackendReply& reply, const AdminContext& context)> next_step;
 };
 
-// Calls the handler. The result is an error if the broker is not in the state that the operation requires. Requires:
-// the arguments are converted to their declared types (arguments.hpp).
+// Calls the operation's handler and returns the request's first step. The step is an error if the broker is not in the
+// state that the operation requires. Requires: the arguments are converted to their declared types (arguments.hpp).
 RequestStep first_step(const Operation& operation, JsonMap arguments, const AdminContext& context);
 // Continues after a query. `rows` come from all shards, in any order.
 RequestStep next_step(ShardQueryStep finished, Rows rows, const AdminContext& context);
 // Converts the node's reply to a result, which ends the request unless the step sets `resume`.
 AdminResult next_step(NodeCommandStep finished, NodeReply reply);
-// Continues after an AMQP task. The returned step is the result, or computes it.
+// Continues a request after its AMQP task has ended. The returned step is the request's result, or computes it.
 RequestStep next_step(const AmqpStep& finished, AmqpTaskResult result);
 
 // ---- long work ----
@@ -131,7 +131,7 @@ RequestStep compute_result(bool takes_long, std::function<AdminResult()> compute
 RequestStep and_then(RequestStep step, std::function<RequestStep(AdminResult)> then);
 // Ends the request with the cells of the rows, in the order of their keys.
 RequestStep rows_result(Rows rows);
-// The error for SampleRanges::exceed_limit().
+// The error for a request whose list would contain too many samples (SampleRanges::exceed_limit()).
 AdminError too_many_samples();
 
 // ---- shared by several handlers ----

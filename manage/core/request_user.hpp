@@ -12,12 +12,12 @@
 
 namespace warren::manage {
 
-// Handlers cannot wait for an external backend. A permission check that only the backend can answer therefore fails at
-// first, and its question is recorded. The driver then discards the request's first step, gets the answers, and
-// retries.
+// The user of one request, and that user's permission checks. Handlers cannot wait for an external authorization
+// backend, so a check that only the backend can answer fails at first, and its question is recorded. The driver then
+// discards the request's first step, gets the answers, and retries.
 class RequestUser {
  public:
-  // `address`: the client's address; empty for the operator.
+  // `address`: the client's address; empty for a request over the control socket or from the node itself.
   explicit RequestUser(access::PrincipalPtr principal, std::string address = {})
       : principal_(std::move(principal)), address_(std::move(address)) {}
 
@@ -32,14 +32,15 @@ class RequestUser {
   }
   bool may(const broker::Catalog& catalog, const access::Access& access);
 
-  // Returns the questions that were noted since the last call.
+  // Returns the permission questions for an external backend that were recorded since the last call.
   std::vector<access::Question> take_questions() { return std::exchange(new_questions_, {}); }
   void set_answer(const access::Question& question, bool is_granted) { answers_[question] = is_granted; }
 
  private:
   const access::PrincipalPtr principal_;
   const std::string address_;
-  std::map<access::Question, bool, access::QuestionOrder> answers_;  // false while the answer is pending
+  // Whether the backend granted each question; false while its answer is pending.
+  std::map<access::Question, bool, access::QuestionOrder> answers_;
   std::vector<access::Question> new_questions_;
 };
 

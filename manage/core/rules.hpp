@@ -22,8 +22,8 @@ struct ExaminedQueue {
   const broker::Catalog& catalog;
   const broker::QueueDefinition& definition;
   const broker::Queue& queue;
-  const broker::QueueTraffic* traffic;  // null if the queue has seen no messages
-  broker::StatsInterval now;            // 0 if no history is kept
+  const broker::QueueTraffic* traffic;  // the queue's counters; null if it has seen no messages
+  broker::StatsInterval now;            // the current statistics interval; 0 if no history is kept
   WallSeconds now_s = 0;
   Backlog backlog = {};
   Instant now_ms = 0;
@@ -34,7 +34,7 @@ struct ExaminedQueue {
     return traffic->counts.now.*counter - traffic->counts.at(now - intervals).*counter;
   }
 };
-// How far the rules look back at a queue's counters.
+// The number of past statistics intervals in which the doctor rules examine a queue's counters.
 inline constexpr broker::StatsInterval kRecentIntervals = 6;
 
 // Why divergent messages are not being republished.
@@ -47,27 +47,29 @@ struct ExaminedReplay {
   std::string_view queue;
   std::uint64_t messages = 0;
   ReplayObstacle obstacle = ReplayObstacle::none;
-  bool is_delayed = false;  // `queue` names a delayed exchange
+  bool is_delayed = false;  // `queue` is the name of a delayed exchange, not of a queue
 };
 
-// Runs on the node that holds the divergent messages.
+// Reports divergent messages that have not been republished. Runs on the node that holds them.
 void find_replay_problems(const ExaminedReplay& examined, ProblemList& problems);
-// Runs on the queue's owner.
+// Reports the problems of one queue. Runs on the queue's owner.
 void find_queue_problems(const ExaminedQueue& examined, ProblemList& problems);
-// Runs on the owner of each partition. Called by find_queue_problems().
+// Reports the problems of one partition. Runs on its owner, called by find_queue_problems().
 void find_partition_problems(const ExaminedQueue& examined, ProblemList& problems);
-// Runs on the owner of a delayed queue. Called by find_queue_problems().
+// Report blocked dead letters, and the problems of a delayed exchange's queue. Both run on the queue's owner, called by
+// find_queue_problems().
 void find_dead_letter_problems(const ExaminedQueue& examined, ProblemList& problems);
 void find_delayed_problems(const ExaminedQueue& examined, ProblemList& problems);
-// Runs on each node with a replica of the queue. `is_candidate`: the node is the owner, but has not won the election
-// yet.
+// Reports the problems of this node's replica of a queue. Runs on each node with a replica. `is_candidate`: the node is
+// the owner, but has not won the election yet.
 void find_replica_problems(const broker::Catalog& catalog, const broker::QueueDefinition& queue, std::string_view node,
                            bool is_damaged, bool is_candidate, ProblemList& problems);
-// These two run on each shard.
+// Report messages that the broker removed without an ack, and unroutable messages. Both run on each shard.
 void find_removal_problems(const broker::RemovalRecorder& removals, const broker::Catalog& catalog,
                            std::string_view node, ProblemList& problems);
 void find_client_problems(const broker::ClientCounts& counts, const broker::Catalog& catalog, ProblemList& problems);
-// These four run on each reachable node.
+// Report the problems of one node: damaged data, alarms and limits, its process, backups and service registry. They run
+// on each reachable node.
 void find_damage_problems(const ProcessStatus& process, ProblemList& problems);
 void find_node_problems(const ProcessStatus& process, ProblemList& problems);
 void find_process_problems(const ProcessStatus& process, const ProcessFindings& findings,
@@ -75,19 +77,20 @@ void find_process_problems(const ProcessStatus& process, const ProcessFindings& 
 void find_backup_problems(const ProcessStatus& process, const broker::Catalog& catalog, ProblemList& problems);
 void find_registry_problems(const ProcessStatus& process, const registry::Registry& examined,
                             const broker::Catalog& catalog, ProblemList& problems);
-// These run on the node that received the request.
+// Report problems that the cluster status or the catalog reveals. They run on the node that received the request.
 void find_registry_gaps(const ClusterStatus& cluster, ProblemList& problems);
 void find_health_problems(const MemberStatus& member, ProblemList& problems);
 void find_cluster_problems(const ClusterStatus& cluster, const broker::Catalog& catalog, ProblemList& problems);
 void find_vhost_problems(const broker::Catalog& catalog, ProblemList& problems);
-// find_vhost_problems() calls this one for each policy.
+// Reports the problems of one policy. find_vhost_problems() calls it for each policy.
 void find_policy_problems(const broker::Catalog& catalog, const std::string& vhost,
                           const broker::PolicyDefinition& policy, ProblemList& problems);
 void find_exchange_problems(const broker::Catalog& catalog, const broker::Exchange& exchange, ProblemList& problems);
-// `target_group_size`: see cluster::PlacementSettings.
+// Reports problems with a queue's set of replicas. `target_group_size`: the minimum number of members that a quorum
+// queue should have.
 void find_member_problems(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
                           std::size_t target_group_size, ProblemList& problems);
-// `rebalance`: the plan of a rebalance of all queues.
+// Reports badly placed replicas and partitions. `rebalance`: the plan that a rebalance of all queues would follow.
 void find_placement_problems(const PlanPreview& rebalance, const broker::Catalog& catalog, ProblemList& problems);
 void find_user_problems(const broker::Catalog& catalog, const access::LoginRules& logins, ProblemList& problems);
 
@@ -101,8 +104,8 @@ inline bool is_on_loopback(const Listener& one) {
 std::string subject_of(const broker::Catalog& catalog, const broker::QueueDefinition& queue);
 // Returns the queue as a problem object, or the delayed exchange to which the queue belongs.
 ProblemObject object_of(const broker::Catalog& catalog, const broker::QueueDefinition& queue);
-// Puts subject_of() before the text of the problem, limits it to the users of the queue's vhost, and adds the queue to
-// its objects.
+// Attributes a problem to a queue: prefixes its text with subject_of(), shows it only to users of the queue's vhost,
+// and adds the queue to its objects.
 Problem about_queue(const broker::Catalog& catalog, const broker::QueueDefinition& queue, Problem problem);
 // Formats a duration as "45 s", "12 min", "3 h" or "2 days".
 std::string duration_text(std::int64_t seconds);

@@ -41,18 +41,18 @@ enum class QueryKind : std::uint8_t {
   job_start,   // starts a job on the selected messages; returns its row, or a row with kQueryError
   job_cancel,  // cancels the job of `queue`, and returns its row
   jobs,        // a row for each queue's last job
-  problems,    // see manage/core/problem.hpp
+  problems,    // the problems that the doctor rules find (manage/core/problem.hpp)
   timeline,    // a row for each recent event of the cluster
   unacked,     // the oldest deliveries of `queue` that wait for an ack
-  // These are answered once per node, not by each shard.
-  shovels,  // see manage/shovels/link_rows.hpp
+  // The following kinds are answered once per node, not by each shard.
+  shovels,  // the status of each shovel (manage/shovels/link_rows.hpp)
   federation_links,
   migrations,
   link_restart,  // restarts the shovel or link whose id is `name`, and returns a row for it
-  secrets,       // a row for each member, including stopped ones; see secret_cells()
+  secrets,       // a row about the cluster secrets of each member, including stopped members (secret_cells())
   backups,       // a row for each backup in the node's backup.directory
-  // Answered by the shards. The enum values are sent between nodes, so add new kinds at the end.
-  empty_queues,  // a row (id in kEmptyQueue) for each queue that the node owns and knows to be empty
+  // The following kinds are answered by each shard. Nodes exchange these enum values, so add new kinds at the end.
+  empty_queues,  // a row for each queue that the node owns and knows to be empty, with its id in the cell kEmptyQueue
 };
 inline constexpr std::string_view kEmptyQueue = "empty_queue";
 
@@ -65,8 +65,8 @@ struct SampleRanges {
 
   // Returns the largest number of samples that any class requests.
   std::size_t most() const { return std::max({lengths.count, msg_rates.count, data_rates.count, node_stats.count}); }
-  // Whether a list of `objects` objects would contain too many samples. The two that every rate needs are always
-  // allowed.
+  // Whether a list of `objects` objects would contain too many samples. Two samples per counter are always allowed,
+  // because computing a rate needs them.
   bool exceed_limit(std::size_t objects) const { return most() > 2 && objects * most() > limits::kSampledMax; }
 
   template <class Self, class Visitor>
@@ -101,19 +101,19 @@ struct MessageQuery {
   std::uint8_t after_priority = 0;
   Position after_position = 0;  // 0 starts at the head of the queue
 
-  // For `browsing`.
-  std::uint32_t payload_bytes = 0;    // longer bodies are truncated
-  std::uint64_t from_offset = 0;      // streams only
-  std::uint64_t arrived_since_s = 0;  // streams only; Unix time
+  // The next three fields apply only to QueryKind::browsing.
+  std::uint32_t payload_bytes = 0;    // message bodies are truncated to this size
+  std::uint64_t from_offset = 0;      // for a stream, the offset at which to start
+  std::uint64_t arrived_since_s = 0;  // for a stream, selects the messages that arrived since this Unix time
 
-  // For `job_start`.
+  // The remaining fields apply only to QueryKind::job_start.
   JobAction action = JobAction::move;
   QueueId destination = {};
-  std::uint32_t rate = 0;  // messages per second; 0: no limit
+  std::uint32_t rate = 0;  // the job's rate limit in messages per second; 0 for no limit
   bool is_dry_run = false;
   std::uint64_t shown_id = 0;  // the job id that operators see, shared by all partitions; 0 to use the job's own id
-  // The author's permissions are not in the catalog, so they were checked only when the job started. A node that does
-  // not know this field ends the job.
+  // The user who started the job has no permissions in the catalog, so they were checked only when the job started. A
+  // node that does not know this field ends the job.
   bool has_external_author = false;
 
   template <class Self, class Visitor>
@@ -139,29 +139,31 @@ inline constexpr std::string_view kQueryError = "query_error";
 
 struct ShardQuery {
   QueryKind kind = QueryKind::queues;
-  std::string vhost;                 // empty for all vhosts
-  std::vector<std::string> columns;  // existing columns only
+  std::string vhost;                 // the vhost to query; empty for all vhosts
+  std::vector<std::string> columns;  // the columns to return; all of them must exist
   std::vector<QueueTransfer> transfers = {};
   QueueId queue = {};            // the queue to verify; also restricts `consumers` and `problems` to one queue if set
-  std::uint32_t timeout_ms = 0;  // time limit of a comparison or of browsing
-  std::string name = {};         // if not empty, only the queue or connection with this name
-  // If not empty, only the connections or totals of this account (access::Principal). For `job_start`, the job's
-  // author.
+  std::uint32_t timeout_ms = 0;  // the time limit for verifying or browsing a queue
+  std::string name = {};         // if not empty, restricts the query to the queue or connection with this name
+  // If not empty, restricts connections or totals to this account (access::Principal). For `job_start`, it names the
+  // user who starts the job.
   std::string user = {};
   std::string reason = {};  // for `closing`: the reason sent to the clients
-  // If samples are requested, each counter is a list: its current value, followed by the samples.
+  // The past counter values to return. If any are requested, each counter is a list: its current value, followed by the
+  // samples.
   SampleRanges samples = {};
   // Restricts `queues` to these queues and their partitions. Only their owners are queried, and each row's sort key is
   // its queue id.
   std::vector<QueueId> only = {};
   MessageQuery messages = {};
-  bool is_of_any_backend = false;  // `user` is a name, and external users of that name count too
-  // For the totals of a user whose permissions are not in the catalog: the query lists the vhosts that the user may
-  // access, in ascending order.
+  // `user` is a plain user name, and also matches users of external backends with that name.
+  bool is_of_any_backend = false;
+  // Whether `vhosts` lists, in ascending order, the vhosts that the user may access. Used for the totals of a user
+  // whose permissions are not in the catalog.
   bool lists_vhosts = false;
   std::vector<VhostId> vhosts = {};
-  // If not empty, only the connections, channels, exchanges or vhosts with these names need a row. Sorted. A node of
-  // the previous release ignores this and returns all rows.
+  // If not empty, the sorted names of the only connections, channels, exchanges or vhosts that need a row. A node of
+  // the previous release ignores this field and returns all rows.
   std::vector<std::string> names = {};
 
   bool includes(std::string_view object) const {
@@ -189,13 +191,14 @@ struct ShardQuery {
   }
 };
 
-// Cells of an attempted transfer: queue id, node id, and whether that node is the owner now.
+// The cells in the row of an attempted queue transfer: the queue's id, the target node's id, and whether that node is
+// the owner now.
 inline constexpr std::string_view kTransferredQueue = "queue";
 inline constexpr std::string_view kTransferTarget = "to";
 inline constexpr std::string_view kWasTransferred = "moved";
 
-// In the row of a consumer of a single-active-consumer queue: the queue's id. The queue's owner identifies the active
-// consumer by its consumer_key().
+// Cells for single-active-consumer queues. The first holds the queue's id in a consumer's row. In the second, the
+// queue's owner reports the active consumer's consumer_key().
 inline constexpr std::string_view kSingleActiveQueue = "single_active_queue";
 inline constexpr std::string_view kActiveConsumer = "active_consumer";
 
@@ -209,7 +212,7 @@ using Rows = std::vector<Row>;
 // become empty cells.
 std::string encode_query(const ShardQuery& query);
 std::optional<ShardQuery> decode_query(std::string_view bytes);
-// Rows are JSON, because their cells are parts of the response to the operator.
+// Encode and decode query results. The format is JSON, because the cells become part of the response to the operator.
 std::string encode_rows(const Rows& rows);
 Result<Rows, std::string> decode_rows(std::string_view line);
 

@@ -52,7 +52,7 @@ class SortedRuns {
   }
 
   Less less_;
-  std::vector<Run> runs_;  // a heap: the run with the first item is in front
+  std::vector<Run> runs_;  // the sorted batches, as a heap whose front holds the smallest remaining item
 };
 
 }  // namespace warren::manage

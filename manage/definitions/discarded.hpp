@@ -44,13 +44,15 @@ struct Side {
 struct DiscardedDefinitions {
   static constexpr std::size_t kUndoneMax = 1000;
 
-  std::string file = {};  // a definitions file with what the loser added or changed; empty if there is nothing
+  std::string file = {};  // a definitions file with what the losing side added or changed; empty if there is nothing
   // The loser's deletions and replacements, as phrases: "deletion of user 'bob'". Users come first.
   std::vector<std::string> undone = {};
-  std::size_t undone_count = 0;  // including those beyond kUndoneMax
+  // The number of the loser's deletions and replacements, including those omitted from `undone` (kUndoneMax).
+  std::size_t undone_count = 0;
 };
 
-// Compares the two sides, visiting every definition of both. `baseline` may be null.
+// Returns the definitions that the loser of a split brain discards. Visits every definition of both sides. `baseline`
+// may be null.
 DiscardedDefinitions find_discarded_definitions(const Side& loser, const Side& winner, const Baseline* baseline);
 
 }  // namespace warren::manage

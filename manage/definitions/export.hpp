@@ -12,11 +12,11 @@
 
 namespace warren::manage {
 
-// Returns all definitions in steps, as one JSON object with one line per definition. Equal catalogs give equal texts.
-// Like RabbitMQ, omits exclusive queues, names that begin with "amq.", and the bindings of the default exchange.
-// Definitions that change meanwhile may be missing or included. Includes the registry's definitions. If a vhost is
-// named, the text contains only its parameters, policies, queues, exchanges and bindings, without its name, so that the
-// file can be imported into another vhost.
+// Returns a source that produces all definitions, including the service registry's, in steps. The text is one JSON
+// object with one line per definition, and equal catalogs give equal texts. Like RabbitMQ, it omits exclusive queues,
+// names that begin with "amq.", and the bindings of the default exchange. Definitions that change meanwhile may be
+// missing or included. If `vhost` is given, the text contains only its parameters, policies, queues, exchanges and
+// bindings, without the vhost's name, so that the file can be imported into another vhost.
 std::shared_ptr<TextSource> export_source(const broker::Catalog& catalog, std::string vhost = {});
 
 // Selects the definitions of a partial export.

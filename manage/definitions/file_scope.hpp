@@ -15,8 +15,8 @@ struct DefinitionList {
 };
 
 // Returns why the file must be refused, or an empty string if it may be imported. A file without definitions is
-// refused, unless a broker has exported it. With `is_for_one_vhost`, so is a file with users, vhosts or the contents of
-// several vhosts.
+// refused, unless a broker exported it. With `is_for_one_vhost`, a file is also refused if it contains users, vhosts or
+// the contents of several vhosts.
 std::string check_scope(const JsonMap& file, std::span<const DefinitionList> lists, bool is_for_one_vhost);
 
 }  // namespace warren::manage

@@ -23,9 +23,9 @@ class Registry;
 
 namespace warren::manage {
 
-// Commands of one stage do not depend on each other; they may depend on every earlier stage. Vhost limits come after
-// the queues, because a file may contain more queues than its limit allows. Shovels and federation come last, because
-// they would declare missing queues and exchanges themselves.
+// The order in which an import applies definitions. Commands of one stage do not depend on each other, but may depend
+// on every earlier stage. Vhost limits come after the queues, because a file may contain more queues than its limit
+// allows. Shovels and federation come last, because they would declare missing queues and exchanges themselves.
 enum class ImportStage : std::uint8_t { users, vhosts, settings, exchanges, queues, bindings, limits, links };
 inline constexpr std::size_t kImportStages = 8;
 
@@ -42,13 +42,13 @@ struct ImportContext {
   using InvalidHandler = std::function<void(std::string_view list, std::size_t index, const std::string& error)>;
 
   const broker::Catalog& catalog;
-  std::uint32_t salt = 0;  // random, for passwords in clear text
+  std::uint32_t salt = 0;  // a random salt for hashing clear-text passwords
   // The existing vhost into which a single-vhost file is imported. Empty if the file covers all vhosts.
   std::string_view only = {};
   std::string_view user = {};  // the HTTP API user, if any, who is granted all permissions in new vhosts
-  // If null, registry definitions are not checked against state or limits.
+  // The service registry. If null, its definitions are not checked against its state or limits.
   const registry::Registry* node_registry = nullptr;
-  bool is_balanced = false;  // see ImportCommand
+  bool is_balanced = false;  // places each queue without its own locator on the node with the fewest queues
   const AdminRules& rules = kNoAdminRules;
   InvalidHandler on_invalid = {};  // if set, called for every invalid definition; the commands must then not be used
 };
@@ -79,9 +79,9 @@ class ImportReader {
   std::unique_ptr<Reader> reader_;
 };
 
-// Returns the commands in order of their stages. Leaves out existing queues and exchanges, because they stay as they
-// are. The whole file is checked, so that an invalid one changes nothing; the error names the definition and the
-// reason.
+// Converts a definitions file to catalog commands, ordered by ImportStage. Existing queues and exchanges are left out,
+// because they stay as they are. The whole file is checked, so that an invalid file changes nothing; the error names
+// the definition and the reason.
 Result<std::vector<ImportCommand>, std::string> read_definitions(std::string_view json, const ImportContext& context);
 
 }  // namespace warren::manage

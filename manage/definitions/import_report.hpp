@@ -22,7 +22,8 @@ class ImportReport {
 
   // Returns the warnings. If some were dropped, a final entry says how many.
   std::vector<std::string> warnings() const;
-  // Returns "created", "replaced" and "existing" (left as they are), which have a count for each list, and "warnings".
+  // Returns a map with "warnings", and with "created", "replaced" and "existing" (left unchanged), each of which counts
+  // definitions by their list in the file, such as "queues".
   JsonMap to_map() const;
 
  private:

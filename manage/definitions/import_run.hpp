@@ -20,7 +20,7 @@ namespace warren::manage {
 struct ImportPlacement {
   NodeId node;
   ShardIndex shards = 1;
-  std::string locator = {};  // queue_master_locator
+  std::string locator = {};  // the value of the queue_master_locator setting
   broker::session::QueueDefaults defaults = {};
 };
 
@@ -53,7 +53,7 @@ class ImportRun {
   const ImportReport& report() const { return report_; }
 
  private:
-  // Sets the vhost's id. Returns false if there is nothing to do.
+  // Fills in the id of the command's vhost. Returns false if the command must be skipped.
   bool prepare(ImportCommand& command, const broker::Catalog& catalog);
 
   std::vector<ImportCommand> commands_;
@@ -65,7 +65,8 @@ class ImportRun {
   ShardIndex next_shard_ = 0;
   std::vector<NodeId> proposed_owners_;  // the owners of pending queue declarations, oldest first
   std::string error_;
-  std::string partial_;  // see ClientError::Cause::not_everywhere
+  // The error to report if a committed change revokes access, but a node that may be running has not applied it.
+  std::string partial_;
   ImportReport report_;
 };
 

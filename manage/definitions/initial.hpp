@@ -17,9 +17,9 @@ struct DefinitionsFile {
   std::string text;
 };
 
-// Returns the commands that create all definitions of the files, in this order, in an empty catalog. The first node of
-// the cluster, which is added after them, owns the queues; it has `shards` shards. A file may refer to definitions of
-// earlier ones. The error names the file.
+// Returns the commands that create the files' definitions, in file order, in an empty catalog. The queues are owned by
+// the cluster's first node, which has `shards` shards and is added after these commands. A file may refer to
+// definitions in earlier files. The error names the file.
 Result<std::vector<broker::Command>, std::string> initial_definitions(const std::vector<DefinitionsFile>& files,
                                                                       ShardIndex shards, std::uint32_t salt,
                                                                       const AdminRules& rules = kNoAdminRules);

@@ -10,7 +10,8 @@
 
 namespace warren::manage {
 
-// Scans a JSON object whose values are lists. The results are meaningful only if the text is valid JSON.
+// Records the line on which each list element begins, in a JSON object whose values are lists. The results are
+// meaningful only if the text is valid JSON.
 class LineIndex {
  public:
   // Reads the next part of the text.

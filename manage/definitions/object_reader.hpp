@@ -25,16 +25,16 @@ class ObjectReader {
   bool has(std::string_view name) const { return find(name) != nullptr; }
   // Returns a string field. Fails if the field is missing or not a string.
   std::string text(std::string_view name);
-  // Returns `fallback` if the field is missing or null.
+  // These three return a field's value, or `fallback` if the field is missing or null.
   std::string text(std::string_view name, std::string_view fallback);
   bool flag(std::string_view name, bool fallback);
   std::int64_t number(std::string_view name, std::int64_t fallback);
-  // Returns an empty table if the field is missing.
+  // Returns a field as an AMQP table, which is empty if the field is missing.
   amqp::Table table(std::string_view name);
   const JsonMap& map(std::string_view name);
   // Reads a list of strings or one comma-separated string. Returns an empty list if the field is missing.
   std::vector<std::string> words(std::string_view name);
-  // Returns a null value if the field is missing.
+  // Returns a field's raw JSON value, or a null value if the field is missing.
   const JsonValue& value(std::string_view name) const;
 
   // Records an error. Only the first one is kept.
@@ -43,11 +43,11 @@ class ObjectReader {
   const std::string& error() const { return error_; }
 
  private:
-  // Null if the field is missing or null.
+  // Returns the field, or null if it is missing or its value is null.
   const JsonValue* find(std::string_view name) const;
   void fail_type(std::string_view name, std::string_view expected);
 
-  const JsonMap* fields_;  // null if the value has no fields
+  const JsonMap* fields_;  // the object's fields; null if the JSON value has none
   std::string_view kind_;
   std::string error_;
 };
@@ -59,11 +59,11 @@ std::string read_name(ObjectReader& object, std::string_view field,
 std::string read_resource_name(ObjectReader& object);
 // Reads a field that must be a valid regular expression.
 std::string read_pattern(ObjectReader& object, std::string_view field);
-// Returns nullopt if the limit is absent or negative.
+// Reads a numeric limit. Returns nullopt if it is absent or negative.
 std::optional<std::uint32_t> read_limit(ObjectReader& limits, std::string_view name);
 broker::PolicyDefinition read_policy_fields(ObjectReader& fields, broker::PolicyKind kind, std::string name);
 
-// Fails the object if a broker check has returned an error.
+// Records the error of a broker check, if there is one, as the object's error.
 inline void fail_if(ObjectReader& object, const std::optional<broker::ClientError>& error) {
   if (error) object.fail(error->text);
 }

@@ -14,7 +14,8 @@ const JsonValue* find_at(const JsonMap& object, std::string_view path);
 // Whether the value at a path, such as "messages_details.rate", is computed from the field.
 bool needs_field(std::string_view path, std::string_view field);
 
-// Parse cells that contain JSON text: an object, or any value.
+// Parse a cell that contains JSON text. parsed_json() always returns an object, which is empty if the text is not an
+// object. parsed_value() returns any value, or null if the text is invalid.
 JsonValue parsed_json(const JsonValue& text);
 JsonValue parsed_value(const JsonValue& text);
 

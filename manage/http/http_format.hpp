@@ -20,7 +20,7 @@ std::optional<BasicCredentials> decode_basic_credentials(std::string_view header
 std::optional<BasicCredentials> decode_bearer_token(std::string_view header);
 std::string encode_basic_credentials(const BasicCredentials& credentials);
 
-// Where warrenctl sends its operations.
+// The HTTP API path to which warrenctl sends its operations.
 inline constexpr std::string_view kOperationsPath = "/api/operations";
 
 }  // namespace warren::manage

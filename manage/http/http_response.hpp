@@ -20,13 +20,13 @@ struct HttpResponse {
   bool asks_for_login = false;  // makes a browser prompt for a user name and password
   std::string file_name = {};   // if not empty, a browser saves the body under this name instead of showing it
   bool is_immutable = false;    // browsers may cache the response indefinitely
-  std::string unanswered = {};  // "a@h, b@h": nodes whose rows are missing from the body
+  std::string unanswered = {};  // the nodes whose rows are missing from the body, as in "a@h, b@h"
   // Replaces `body` for a long list, so that its whole text is never in memory.
   std::shared_ptr<JsonList> long_list = {};
   std::optional<std::string> login_token = {};  // replaces the browser's login cookie; an empty one removes it
 };
 
-// {"error":...,"reason":...}, the format of RabbitMQ's management plugin.
+// Returns a response with the body {"error":...,"reason":...}, as RabbitMQ's management plugin does.
 HttpResponse error_response(unsigned status, std::string_view error, std::string_view reason);
 HttpResponse bad_request(std::string_view reason);
 // The response for an unknown path or object.

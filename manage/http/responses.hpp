@@ -11,7 +11,8 @@ HttpResponse json_response(JsonValue value);
 // Returns an error response with the HTTP status that fits the error.
 HttpResponse failure_response(const AdminError& error);
 
-// For Route::without_vhost: status 400, and status 200 with an empty list.
+// Responses to a request for a missing vhost (Route::without_vhost). The first has status 400; the second has status
+// 200 and an empty list.
 HttpResponse vhost_is_invalid();
 HttpResponse empty_list();
 
@@ -49,10 +50,11 @@ HttpResponse respond_done(const ApiRequest& request, const AdminResult& result);
 HttpResponse respond_connection(const ApiRequest& request, const AdminResult& result);
 // Responds with status 201 and the location of the new binding. The result is the binding's key.
 HttpResponse respond_binding(const ApiRequest& request, const AdminResult& result);
-// The suffix of a health check's result if the check applies only to a cluster of several nodes.
+// The text that ends a health check's result on a single node, if the check needs a cluster of several nodes.
 inline constexpr std::string_view kCheckDoesNotApply =
     "seems to be the only one in a single node cluster, the check does not apply";
-// Responds with {"status":"ok"}, with a reason if the check does not apply, or with status 503 and the reason.
+// Responds to a health check. Success gives {"status":"ok"}, plus a reason if the check does not apply; failure gives
+// status 503 and the reason.
 HttpResponse respond_health(const ApiRequest& request, const AdminResult& result);
 // Responds with the single object that the path names, or with status 404.
 HttpResponse respond_object(const ApiRequest& request, const AdminResult& result);

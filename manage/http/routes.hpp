@@ -18,9 +18,11 @@ namespace warren::manage {
 
 struct Route {
   std::string_view method;
-  // A segment such as {name} supplies the argument of that name, or selects the rows whose field of that name matches.
+  // The URL path. A segment such as {name} supplies the argument of that name, or selects the rows whose field of that
+  // name matches.
   std::string_view path;
-  HttpResponse (*respond)(const ApiRequest&, const AdminResult&) = nullptr;  // if null, respond_value() is used
+  // Builds the response from the result; if null, respond_value() does.
+  HttpResponse (*respond)(const ApiRequest&, const AdminResult&) = nullptr;
   // Whether the object that the path names exists. If so, PUT returns status 204 instead of 201; if not, other methods
   // return status 404. Requires: the vhost in the path exists.
   bool (*exists)(const JsonMap& path, const broker::Catalog&) = nullptr;
@@ -31,23 +33,24 @@ struct Route {
   std::string_view defaults = {};  // default values of absent arguments, as JSON
   // The argument that receives the raw body; if empty, the body is a JSON object of arguments.
   std::string_view body_argument = {};
-  RequiredTag tag = RequiredTag::none;  // `none` inherits the operation's tag
+  RequiredTag tag = RequiredTag::none;  // the user tag that the route requires; `none` means the operation's tag
   bool is_strict = false;  // rejects unknown names in the body and query, so that a mistyped filter is not ignored
   bool is_open_to_monitors = false;  // the `monitoring` tag grants access without permissions in the path's vhost
   HttpResponse (*without_vhost)() = nullptr;  // the response if the path's vhost does not exist; if null, status 404
   std::string_view absent_reason = {};        // the reason of a 404 response to POST; if empty, the error's message
-  bool issues_token = false;                  // see ApiRequest::login_token
-  bool ends_login = false;                    // ends the login that ApiRequest::login_end_s identifies
-  bool runs_on_node = false;                  // the command runs on the member {node}, with only the preset arguments
-  std::string_view id = {};                   // the OpenAPI operationId; if empty, derived from the operation and path
-  const Operation* operation = nullptr;       // set by routes_of()
+  bool issues_token = false;  // a request with a password receives a login token (ApiRequest::login_token)
+  bool ends_login = false;    // the route logs the user out, invalidating the request's login cookie
+  // The command runs on the node that {node} in the path names, with only the preset arguments.
+  bool runs_on_node = false;
+  std::string_view id = {};              // the OpenAPI operationId; if empty, derived from the operation and path
+  const Operation* operation = nullptr;  // the operation to which the route belongs; set by routes_of()
 };
 
 // The path from which tools download rabbitmqadmin. If the server lacks the script, find_route() says where to get it.
 inline constexpr std::string_view kRabbitmqadminPath = "/cli/rabbitmqadmin";
 
-// The routes of the operations, in the order of their paths. A fixed segment comes before a {name}, and so wins over
-// it. Requires: the operations outlive the result.
+// Returns the routes of the operations, sorted by path. A fixed segment sorts before a {name} segment, and so is
+// matched first. Requires: the operations outlive the result.
 std::vector<Route> routes_of(std::span<const Operation> operations);
 // The routes of all operations.
 std::span<const Route> routes();
@@ -73,7 +76,7 @@ Result<ApiRequest, HttpResponse> find_route(std::span<const Route> routes, std::
 // Returns the request's first step. Listings query the columns that map to API fields. Requires: authorize() permits
 // the request.
 RequestStep first_step(const ApiRequest& request, const AdminContext& context);
-// Whether respond() may take more than some milliseconds.
+// Whether respond() may take more than a few milliseconds for this result.
 bool takes_long_to_respond(const ApiRequest& request, const AdminResult& result);
 // Builds the response to a result. `unanswered`: the nodes whose rows are missing from it.
 HttpResponse respond(const ApiRequest& request, const AdminResult& result,

@@ -16,16 +16,18 @@ namespace warren::manage {
 
 struct ForgottenNode {
   NodeId id;
-  std::uint64_t incarnation = 0;  // its last known incarnation; the node is not removed if it has run again since
+  // The node's last known incarnation; the node is not removed if it has run again since.
+  std::uint64_t incarnation = 0;
 };
 
 struct BootRequest {
   std::vector<ForgottenNode> forgotten;
 };
 
-// Returns nullopt if there is no such file. Ignores unknown lines.
+// Reads the file `force_load` in the data directory, ignoring unknown lines. Returns nullopt if it does not exist.
 std::optional<BootRequest> read_boot_request(const std::string& data_dir);
-// Adds to the existing request, if there is one, and fsyncs the file. Returns an error for the operator.
+// Adds the request to the file `force_load`, creating it if necessary, and fsyncs it. The error is a message for the
+// operator.
 Result<Done, std::string> add_boot_request(const std::string& data_dir, const BootRequest& request);
 void remove_boot_request(const std::string& data_dir);
 

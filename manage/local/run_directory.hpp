@@ -12,7 +12,7 @@ namespace warren::manage {
 // Returns "warren@" followed by the host name.
 std::string default_node_name();
 
-// Error kind of a node that is still recovering its data. warrenctl retries.
+// The error kind with which a node answers while it is still recovering its data. warrenctl then retries.
 inline constexpr const char* kStarting = "starting";
 
 // A function with the signature of getenv().
@@ -22,8 +22,8 @@ using GetEnv = const char* (*)(const char* name);
 // $XDG_RUNTIME_DIR/warren, /tmp/warren-UID.
 std::vector<std::string> run_directories(GetEnv environment);
 
-// Whether the directory can be trusted. Any user can create one in /tmp, so there it must belong to this user and not
-// be writable by other ones.
+// Whether the run directory can be trusted. Any user can create a directory in /tmp, so a run directory there must
+// belong to this user and must not be writable by other users.
 bool is_private(const std::string& directory);
 
 // Returns the first candidate that is writable and exists or can be created, or an empty string if there is none.
@@ -44,7 +44,7 @@ void record_data_directory(const std::string& directory, std::string_view node, 
 // The data directories that were recorded in the run directory.
 std::vector<std::string> recorded_data_directories(const std::string& directory);
 
-// Returns nullopt if the file does not exist or contains no pid.
+// Reads a pid file. Returns nullopt if the file does not exist or contains no pid.
 std::optional<std::int64_t> read_pid(const std::string& path);
 // Writes the pid of this process. Returns false if that fails.
 bool write_pid(const std::string& path);

@@ -8,7 +8,7 @@
 
 namespace warren::manage {
 
-// The limit for configuration files, keys and passwords.
+// The maximum size of a configuration, key or password file.
 inline constexpr std::size_t kSettingsFileBytesMax = 16 << 20;
 
 // Returns the bytes of a file as they are. Never reads much more than `bytes_max`, even from an endless pipe.

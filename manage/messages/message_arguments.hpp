@@ -8,7 +8,7 @@
 
 namespace warren::manage {
 
-// The highest value of the argument "truncate".
+// The maximum number of payload bytes shown per message, which limits the argument "truncate".
 inline constexpr std::uint32_t kShownPayloadBytesMax = 1 << 20;
 
 // Reads the argument "headers": an object, or a string that contains "name=value" or a JSON object. Returns an empty

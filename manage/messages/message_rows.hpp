@@ -13,13 +13,15 @@
 
 namespace warren::manage {
 
-// Reads an object such as {"delivery_mode":2,"headers":{}}. Unknown names are ignored.
+// Reads AMQP message properties from an object such as {"delivery_mode":2,"headers":{}}. Unknown names are ignored.
 Result<amqp::Properties, std::string> read_properties(const JsonMap& map);
 
-// Returns the cells of a message from basic.get-ok. Unless `as_base64` is set, only binary payloads are encoded.
+// Returns the cells of a message from basic.get-ok. Binary payloads are Base64-encoded; with `as_base64`, all payloads
+// are.
 JsonMap message_cells(const AmqpReply& reply, bool as_base64);
 
-// Returns the same cells, except "message_count", for a message that is still in its queue.
+// Returns the cells of a message that is still in its queue. They match those for basic.get-ok, without
+// "message_count".
 JsonMap message_cells(const broker::Message& message, bool redelivered, std::size_t payload_bytes);
 
 }  // namespace warren::manage

@@ -8,9 +8,10 @@
 
 namespace warren::manage {
 
-// Returns the cells of the only row, or the sum of the rows of one job. Returns an error if no row contains cells.
+// Returns the result of a browse or job query from the rows of the queue's owners: the only row, or the sum of one
+// job's rows. Returns an error if no owner answered, or all answered with an error.
 AdminResult owners_result(Rows rows);
-// Adds up neighbouring rows of jobs with the same sort key.
+// Merges adjacent job rows with the same sort key into one row of sums.
 Rows merge_jobs(Rows rows);
 
 // Removes the partition number from the argument "after" and returns it, or nullopt if there is none. A cursor in a

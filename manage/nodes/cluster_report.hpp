@@ -14,11 +14,11 @@ namespace warren::manage {
 // Counts of the queues that have a replica on one node.
 struct NodeQueues {
   // The queues that the node owns, by what happens to them when it stops.
-  std::size_t failing_over = 0;          // an in-sync mirror takes over
-  std::size_t truncated = 0;             // a mirror that is not in sync may take over
-  std::size_t unavailable = 0;           // unavailable until the node returns
-  std::size_t deleted = 0;               // transient and exclusive queues
-  std::size_t paused = 0;                // the remaining members do not form a majority
+  std::size_t failing_over = 0;          // queues that an in-sync mirror takes over
+  std::size_t truncated = 0;             // queues that a mirror may take over although it is not in sync
+  std::size_t unavailable = 0;           // queues that are unavailable until the node returns
+  std::size_t deleted = 0;               // transient and exclusive queues, which are deleted
+  std::size_t paused = 0;                // queues whose remaining members do not form a majority
   std::size_t incomplete_elsewhere = 0;  // owned queues of which no other node stores all messages
 
   std::size_t mirrors = 0;
@@ -26,7 +26,8 @@ struct NodeQueues {
   std::size_t members = 0;         // replicas of queues with members; they remain members while the node is down
   std::size_t only_mirrors = 0;    // mirrors that are their queue's only in-sync mirror
   std::size_t needed_members = 0;  // mirrors without which their queues have no majority
-  std::size_t last_replicas = 0;   // unmerged replicas that may hold messages which their queues lost to damage
+  // Replicas that may hold messages which their queues lost to damage and have not recovered yet.
+  std::size_t last_replicas = 0;
 
   // The first few of the queues that make the node unsafe to stop, as queue_phrase() names them.
   std::vector<std::string> at_risk;
@@ -34,7 +35,7 @@ struct NodeQueues {
   std::size_t queues() const { return failing_over + truncated + unavailable + deleted + paused; }
 };
 
-// Returns an entry for each member, and for former members that still own queues. Visits every queue.
+// Counts the queues of each member, and of former members that still own queues. Visits every queue.
 std::map<NodeId, NodeQueues> count_node_queues(const broker::Catalog& catalog);
 
 // Returns "running", "maintenance", "not serving", "unresponsive" or "down", as the responding node sees it. Clients

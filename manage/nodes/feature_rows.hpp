@@ -11,14 +11,16 @@
 
 namespace warren::manage {
 
-// Returns an error that names the members to upgrade, until the catalog has committed the feature's level.
+// Checks that the whole cluster supports the feature. Until the catalog has committed the feature's level, returns an
+// error that names the members to upgrade.
 std::optional<AdminError> check_supported(const Feature& feature, const broker::Catalog& catalog);
 
 // Returns the RabbitMQ feature flags that Warren supports, and Warren's own from base/features.
 JsonList feature_flag_rows(const std::vector<std::string>& columns, const broker::Catalog& catalog);
 bool is_feature_flag(std::string_view name);
 
-// With `used_only`, omits the features that the cluster's definitions do not use.
+// Returns a row for each deprecated RabbitMQ feature. With `used_only`, omits the features that the cluster's
+// definitions do not use.
 JsonList deprecated_feature_rows(const broker::Catalog& catalog, bool used_only,
                                  const std::vector<std::string>& columns);
 

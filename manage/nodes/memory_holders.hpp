@@ -13,8 +13,8 @@
 
 namespace warren::manage {
 
-// Sums memory use by vhost, since many small holders are as bad as one large one, and names each vhost's largest
-// holder.
+// Sums a shard's memory use by vhost, because many small queues or connections can use as much as one large one. The
+// report names the largest queues or connections of each vhost.
 class MemoryHolders {
  public:
   // Adds the in-memory messages of a queue or mirror. A body that several queues share counts for each of them.
@@ -42,7 +42,7 @@ class MemoryHolders {
     std::map<SessionRef, Connection> each;
   };
 
-  // The returned problem's text completes the phrase "uses memory for".
+  // Describes the memory use of a vhost's connections. The problem's text completes the phrase "uses memory for".
   static Problem describe(const ConnectionUse& use, const broker::Catalog& catalog);
 
   std::map<VhostId, QueueUse> queues_;

@@ -9,7 +9,7 @@
 
 namespace warren::manage {
 
-// Added to the used sockets, because monitoring tools treat 0 as a missing value.
+// A constant added to the reported number of used sockets, because monitoring tools treat 0 as a missing value.
 inline constexpr std::uint64_t kListeningSockets = 1;
 
 // The cell with the node's memory breakdown, which has its own path in the HTTP API.

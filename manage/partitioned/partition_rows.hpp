@@ -9,14 +9,15 @@
 
 namespace warren::manage {
 
-// A cell in every partition's row: the id of its queue. If a query names this column, the rows are not merged.
+// A cell in every partition's row: the id of the partitioned queue. If a query names this column, the partitions' rows
+// are not merged into one.
 inline constexpr std::string_view kPartitionedQueue = "partitioned_queue";
 // A cell in every partition's row: the partition number.
 inline constexpr std::string_view kPartitionNumber = "partition";
-// In a queue row, identifies a partition's active consumer. In a consumer row, identifies a partitioned queue's
-// consumer.
+// A cell that identifies a consumer: in a queue row, the partition's active consumer; in a consumer row, that consumer
+// of a partitioned queue.
 inline constexpr std::string_view kConsumerIdentity = "consumer_identity";
-// In a queue row: what the partition's owner is waiting for, as a list of strings.
+// A cell in a queue row that lists, as strings, what the partition's owner is waiting for.
 inline constexpr std::string_view kPartitionWaits = "partition_waits";
 
 JsonValue active_identity(const QueueListing& listing);

@@ -15,7 +15,8 @@
 
 namespace warren::manage {
 
-// A column of queues for query_move_progress(): the catch-ups that the owner runs.
+// A queue column that lists the progress of the owner's transfers to new or lagging replicas. query_move_progress()
+// reads it.
 inline constexpr std::string_view kCatchUps = "catch_ups";
 JsonValue catch_ups_cell(const QueueListing& listing);
 
@@ -23,10 +24,12 @@ JsonValue catch_ups_cell(const QueueListing& listing);
 struct MoveProgress {
   std::int64_t bytes_copied = 0;
   std::int64_t bytes_left = 0;
-  std::optional<std::int64_t> time_left_s = {};  // at the rate so far; nullopt until it can be estimated
+  // The estimated time left at the throughput so far; nullopt until it can be estimated.
+  std::optional<std::int64_t> time_left_s = {};
 };
 
-// Keyed by the queue and the node that receives a replica. A move that is not copying at present has no entry.
+// The progress of each move, keyed by the queue and the node that receives a replica. A move that is not copying at
+// present has no entry.
 using ProgressOfMoves = std::map<std::pair<QueueId, NodeId>, MoveProgress>;
 using MoveProgressHandler = std::function<RequestStep(const ProgressOfMoves& progress, const AdminContext& context)>;
 

@@ -13,7 +13,7 @@ namespace warren::manage {
 inline constexpr std::size_t kListedMovesMax = 1000;
 
 // Returns a row for each node: "node", "zone", "state", "copies", "owned", "quorum_queues", "mirrored_queues" and
-// "streams". `shares`: the shares before or after the plan.
+// "streams". `shares`: the nodes' queue counts, either preview.shares_before or preview.shares_after.
 JsonList share_rows(const broker::Catalog& catalog, const PlanPreview& preview, const std::vector<Share>& shares);
 
 // A row for each move of the plan: "vhost", "name", "from", "to", "new_owner", "bytes" to copy, and "reason".

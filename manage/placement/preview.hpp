@@ -14,9 +14,9 @@
 
 namespace warren::manage {
 
-// The queues and partitions of one node, without exclusive ones.
+// Counts of the queues and partitions on one node, not including exclusive queues.
 struct Share {
-  std::size_t replicas = 0;  // includes the queues that the node owns
+  std::size_t replicas = 0;  // the number of replicas on the node, including the queues that it owns
   std::size_t owned = 0;
   // The breakdown of `owned` by queue type.
   std::size_t quorum_queues = 0;
@@ -28,7 +28,7 @@ struct PlanPreview {
   std::vector<QueueId> moving;  // the queues that were already moving before the plan
   std::vector<cluster::PlannedMove> moves;
   std::vector<cluster::LayoutNode> nodes;
-  // Both vectors are parallel to `nodes`, and count moves in progress as complete.
+  // Each node's queue counts before and after the plan, in the order of `nodes`. Moves in progress count as complete.
   std::vector<Share> shares_before;
   std::vector<Share> shares_after;
   // The queues that the plan cannot take away from a decommissioning node.
@@ -39,7 +39,7 @@ using PreviewHandler = std::function<RequestStep(const PlanPreview& preview, con
 
 // Returns a layout request that covers only decommissions, with the node states as this node sees them.
 cluster::LayoutRequest layout_request(const AdminContext& context);
-// Plans in steps, and continues with `then`.
+// Computes the planner's moves in steps, without proposing them, and passes the result to `then`.
 RequestStep preview_plan(cluster::LayoutRequest request, const AdminContext& context, PreviewHandler then);
 
 // Disk usage, which the catalog does not record. Queues and nodes that did not answer are missing.
@@ -47,7 +47,7 @@ struct DiskUse {
   std::map<QueueId, std::uint64_t> queue_bytes;  // the size of one replica; empty queues are omitted
   std::map<NodeId, std::uint64_t> room_bytes;    // space left before the node's disk alarm
 
-  // The largest queues, in ascending order (broker::RebalanceDefinition).
+  // Returns the largest queues, in ascending order, for a rebalance to move last (broker::RebalanceDefinition).
   std::vector<QueueId> large_queues() const;
   std::uint64_t bytes_of(QueueId queue) const;
   // Returns an error if a node lacks room for the replicas that it would receive. Replicas that it would lose are not
@@ -57,7 +57,7 @@ struct DiskUse {
 
 using DiskUseHandler = std::function<RequestStep(std::shared_ptr<const DiskUse> use, const AdminContext& context)>;
 
-// Asks all running nodes, and continues with `then`.
+// Asks all running nodes for their disk usage, and passes the result to `then`.
 RequestStep query_disk_use(DiskUseHandler then);
 
 }  // namespace warren::manage

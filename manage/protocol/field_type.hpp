@@ -25,10 +25,10 @@ struct FieldType {
   bool operator==(const FieldType&) const = default;
 };
 
-// The values that an argument's handler accepts, if narrower than its ValueType. The handler checks them itself, so
-// that its errors can use RabbitMQ's wording.
+// Documents the values that an argument accepts, if they are fewer than its ValueType allows. The operation's handler
+// checks the values itself, so that its errors can use RabbitMQ's wording.
 struct AcceptedValues {
-  std::optional<FieldKind> kind = {};  // if unset, derived from the ValueType
+  std::optional<FieldKind> kind = {};  // the argument's documented type; if unset, it is derived from the ValueType
   std::string_view words = {};         // the accepted strings, separated by commas; empty for any string
   std::optional<std::int64_t> least = {};
   std::optional<std::int64_t> most = {};

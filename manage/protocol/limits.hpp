@@ -31,7 +31,7 @@ inline constexpr std::size_t kQueriedQueuesMax = 10'000;
 inline constexpr std::size_t kQueriedVhostsMax = 10'000;
 // The maximum number of queues that one request transfers.
 inline constexpr std::size_t kTransfersMax = 1000;
-// The limit on objects times samples per counter, for a list that is not streamed.
+// The maximum total number of samples (objects times samples per counter) in a list that is not streamed.
 inline constexpr std::size_t kSampledMax = 150'000;
 
 // The work that one request step may do on a shard's thread, in WorkBudget units: about 1 ms.

@@ -12,19 +12,19 @@ inline constexpr std::string_view kDefaultExchangeName = "amq.default";
 
 namespace warren::manage::names {
 
-// Components of parameters that Warren keeps as policies and limits.
+// Runtime parameter components that Warren stores as policies and limits.
 inline constexpr std::string_view kOperatorPolicy = "operator_policy";
 inline constexpr std::string_view kPolicy = "policy";
 inline constexpr std::string_view kVhostLimits = "vhost-limits";
 // The only parameter of the component `vhost-limits`.
 inline constexpr std::string_view kLimits = "limits";
 
-// Global parameters.
+// The names of global runtime parameters.
 inline constexpr std::string_view kClusterName = "cluster_name";
 inline constexpr std::string_view kClusterId = "internal_cluster_id";
 inline constexpr std::string_view kImportedHash = "imported_definition_hash_value";
 
-// A key in definitions files that is specific to Warren.
+// The key of the service registry's list in definitions files. It is specific to Warren.
 inline constexpr std::string_view kRegistryList = "registry";
 
 // Returns whether only the broker may declare queues and exchanges of that name.

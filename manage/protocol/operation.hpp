@@ -17,37 +17,39 @@ namespace warren::manage {
 // The tag that a user needs for a route. On the control socket every operation is allowed.
 enum class RequiredTag : std::uint8_t { none, management, policymaker, monitoring, administrator };
 
-// The state that the broker inside the process must have.
+// Whether an operation requires the broker application to be running or stopped (as by start_app and stop_app).
 enum class AppState : std::uint8_t { any, running, stopped };
 
 // The kind of data that an operation adds to the broker. Just as alarms block AMQP publishers, adding definitions fails
 // during a memory alarm, and adding messages during a memory or disk alarm.
 enum class Adds : std::uint8_t { nothing, definitions, messages };
 
-// The type of the result.
+// The form of an operation's result.
 enum class ResultShape : std::uint8_t {
-  nothing,         // null
-  text,            // text
+  nothing,         // the result is null
+  text,            // the result is a string
   report,          // a map with human-readable text in "message"; warrenctl fails if it contains "failed": true
   job,             // a row of list_message_jobs; warrenctl waits for the end of the job
   rows,            // a list of maps with the requested columns
-  tables,          // a map from titles to such lists
-  cluster_status,  // ClusterStatus
-  status,          // ProcessStatus
+  tables,          // a map from titles to lists of rows
+  cluster_status,  // a ClusterStatus as JSON
+  status,          // a ProcessStatus as JSON
 };
 
-enum class Presence : std::uint8_t { required, optional, rest };  // rest: a list of all remaining arguments
+// Whether an argument must be given. `rest` collects all remaining arguments in a list.
+enum class Presence : std::uint8_t { required, optional, rest };
 
 // The type in which the handler receives a value. Strings convert to every type, since forms and command lines contain
 // only strings. A value that cannot be converted fails the request before the handler runs.
 enum class ValueType : std::uint8_t {
-  text,     // numbers and booleans become text
-  boolean,  // also the type of every option that takes no value
-  integer,  // 64 bits
-  list,     // strings; "a, b" converts to two. Also the type of every Presence::rest argument
-  object,   // an empty list or string converts to an empty object
-  json,     // any value; a word of the command line must be JSON
-  any,      // any value; a word of the command line that is not JSON stays text
+  text,     // a string; numbers and booleans are converted to strings
+  boolean,  // true or false; also the type of every option that takes no value
+  integer,  // a 64-bit integer
+  // A list of strings; "a, b" converts to two elements. Every Presence::rest argument has this type.
+  list,
+  object,  // a JSON object; an empty list or string converts to an empty object
+  json,    // any value; a word of the command line must be JSON
+  any,     // any value; a word of the command line that is not JSON stays text
 };
 
 struct Argument {
@@ -59,7 +61,7 @@ struct Argument {
 };
 
 struct Option {
-  std::string_view name;        // as spelled in requests; the command line uses '-' instead of '_'
+  std::string_view name;        // the option's name in requests; the command line uses '-' instead of '_'
   char letter = 0;              // the short option, or 0
   std::string_view value = {};  // the name of the option's value; empty for a flag
   std::string_view meaning = {};
@@ -79,7 +81,7 @@ struct ColumnSpec {
 
   std::string_view name;
   std::string_view field;     // the API field, where "a.b" is b inside the object a; empty if the API omits the column
-  Convert convert = nullptr;  // if null, the field is the cell's value unchanged
+  Convert convert = nullptr;  // converts the cell to the API field's value; if null, the cell is used unchanged
   bool is_in_command = true;
   bool omits_null = false;  // the field is left out if its value is null
   // The field's type. If unset, the column table derives it; without a table, the field is a string.
@@ -135,8 +137,9 @@ using Handler = RequestStep (*)(const JsonMap& arguments, const AdminContext& co
 // Used in place of a handler if warrenctl implements the command itself, possibly by calling other operations.
 inline constexpr Handler kRunByTool = nullptr;
 
-// Rows do not own their lists, so they must be constants at namespace scope. They are const and not constexpr, because
-// GCC 12 rejects a constexpr initializer_list of string_views; do not read them before main().
+// Describes one administrative operation. It does not own its lists, so every Operation must be a constant at namespace
+// scope. They are const and not constexpr, because GCC 12 rejects a constexpr initializer_list of string_views; do not
+// read them before main().
 struct Operation {
   std::string_view name;
   std::string_view meaning;
@@ -146,9 +149,10 @@ struct Operation {
   bool is_command = true;    // if false, the operation is available only through its HTTP routes
   AppState app = AppState::running;
   ResultShape shape = ResultShape::nothing;
-  std::string_view banner = {};  // {name} is replaced with that argument, {node} with the node's name
-  int timeout_s = 0;             // 0: no timeout
-  ColumnSpecs columns = {};      // the columns of a ResultShape::rows result
+  // The progress line that warrenctl prints. {name} is replaced with that argument, {node} with the node's name.
+  std::string_view banner = {};
+  int timeout_s = 0;                                   // the default timeout; 0 for none
+  ColumnSpecs columns = {};                            // the columns of a ResultShape::rows result
   std::initializer_list<std::string_view> shown = {};  // the default columns; empty for all
   // For an operation without columns: returns sample response objects, which the real code computes from made-up
   // inputs. The references take field names and types from them. A nullable field is null in at least one sample.
@@ -172,7 +176,7 @@ std::string command_usage(const Operation& operation);
 // neither a word, a list of words nor a flag as its name requires.
 std::optional<AdminError> check_arguments(const Operation& operation, const JsonMap& arguments);
 
-// Shared by all messages about a wrong node type.
+// The error message for a node type other than disc or ram.
 inline constexpr std::string_view kBadNodeKind = "The node type must be either disc or ram.";
 
 }  // namespace warren::manage

@@ -5,7 +5,7 @@
 
 namespace warren::manage {
 
-// Warren supports this plugin's queue arguments, but not its exchange type.
+// The deduplication plugin. Warren supports its queue arguments, but not its exchange type.
 inline constexpr std::string_view kDeduplicationPlugin = "rabbitmq_message_deduplication";
 
 inline constexpr std::string_view kBuiltInPlugins[] = {

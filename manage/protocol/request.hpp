@@ -20,12 +20,12 @@ struct OperationRequest {
 };
 
 struct AdminError {
-  std::string message;  // human-readable
+  std::string message;  // the error message for people to read
   int code = kUnavailable;
-  std::string kind;  // machine-readable; may be empty
+  std::string kind;  // a machine-readable name for the error; may be empty
   JsonValue details;
-  // With the kind "not_found": the object may exist but cannot be used, like a queue whose node is down. HTTP responses
-  // then keep the message. Only the node that ran the operation knows this; it is not encoded.
+  // For the kind "not_found": the object may exist but cannot be used, like a queue whose node is down. The HTTP
+  // response then includes `message`. This flag is not encoded, so only the node that ran the operation sees it.
   bool is_inaccessible = false;
 };
 
@@ -36,7 +36,8 @@ inline bool is_long(const AdminResult& result) { return is_long_json(result ? *r
 // Returns the size limit of a request whose line begins with `line`. Operations that carry a file have a higher limit.
 std::size_t request_bytes_max(std::string_view line);
 
-// Lines exclude the line feed. Decoding checks only the format, not whether the operation exists.
+// Encode and decode a request as one line of JSON, without the line feed. Decoding checks only the format, not whether
+// the operation exists.
 std::string encode_request(const OperationRequest& request);
 Result<OperationRequest, std::string> decode_request(std::string_view line);
 // The error kind of a request that could not be forwarded to its node.

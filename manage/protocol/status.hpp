@@ -18,7 +18,7 @@
 namespace warren::manage {
 
 struct Listener {
-  std::string interface;  // such as "[::]"
+  std::string interface;  // the listening address, such as "[::]"
   std::uint16_t port = 0;
   std::string protocol;  // "amqp", "clustering", ...
   std::string purpose;
@@ -30,9 +30,9 @@ inline constexpr std::string_view kHealthy = kHealthNames[0];
 
 // The duration of a stall, in which a shard's thread processed no input, broken down by cause.
 struct StallTimes {
-  std::int64_t step_ms = 0;         // computing, or waiting for another thread
-  std::int64_t file_ms = 0;         // waiting for a disk
-  std::int64_t unscheduled_ms = 0;  // not scheduled on a core, or the process was paused
+  std::int64_t step_ms = 0;         // time spent computing, or waiting for another thread
+  std::int64_t file_ms = 0;         // time spent waiting for a disk
+  std::int64_t unscheduled_ms = 0;  // time in which the thread was not scheduled, or the process was paused
 
   std::int64_t total_ms() const { return step_ms + file_ms + unscheduled_ms; }
   // Describes the main cause, as a phrase that follows "it was".
@@ -44,10 +44,10 @@ struct StallTimes {
 
 // The stalls of all shards of a node.
 struct StallCounts {
-  // With default settings, a stall of this length comes close to a failover.
+  // The duration from which a stall counts as long. With default settings, such a stall almost causes a failover.
   static constexpr std::int64_t kLong_ms = 500;
 
-  std::uint64_t count = 0;  // cumulative since the process started, as are the times
+  std::uint64_t count = 0;  // the number of stalls since the process started; `times` is cumulative too
   StallTimes times = {};
   std::optional<StallTimes> last_long = {};  // the last long stall; nullopt if there was none in the last five minutes
 };
@@ -57,16 +57,17 @@ struct MemberStatus {
   std::string kind;  // "disc", "ram", "witness"
   bool running = false;
   bool draining = false;
-  std::string version;                  // empty if unknown
+  std::string version;                  // the member's software version; empty if unknown
   std::vector<Listener> listeners;      // set only for running members whose listeners are known
-  std::vector<std::string> alarms;      // "memory", "disk", ...
+  std::vector<std::string> alarms;      // the member's active alarms, such as "memory" or "disk"
   std::vector<std::string> cannot_see;  // running members without a connection to this one
-  bool is_reachable = false;            // the responding node receives its heartbeats
+  bool is_reachable = false;            // the responding node receives this member's heartbeats
   // The members whose heartbeats this member receives; empty if it is unreachable.
   std::vector<std::string> reaches = {};
-  std::string refusal = {};  // why this member and the responding node refuse to connect although both run, if they do
-  std::string_view health = kHealthy;  // one of kHealthNames
-  std::uint32_t sync_latency_us = 0;   // see cluster::DiskStatus; 0 if unknown
+  // Why this member and the responding node refuse to connect although both are running; otherwise empty.
+  std::string refusal = {};
+  std::string_view health = kHealthy;  // the member's health, as one of kHealthNames
+  std::uint32_t sync_latency_us = 0;   // the median duration of the member's recent small WAL fsyncs; 0 if unknown
   bool is_awaited = false;             // the member is unreachable, but not considered failed yet
   cluster::Outlook outlook_without = cluster::Outlook::continues;  // what happens to the others if this member fails
 };
@@ -78,16 +79,21 @@ struct ClusterStatus {
   std::vector<MemberStatus> members;
   std::string waits_for = {};    // why the responding node does not serve clients yet; empty if it does
   std::string no_majority = {};  // describes the missing members; empty if the responding node reaches a majority
-  // The reachable node on which force_boot loses least; empty if none stores the definitions.
+  // The reachable node on which force_boot would lose the least data; empty if no such node stores the definitions.
   std::string most_current = {};
-  std::size_t target_group_size = 0;  // the setting of the responding node; see cluster::PlacementSettings
-  bool restores_members = true;       // the responding node's is_automatic setting
-  FeatureLevel feature_level = kFirstFeatureLevel;  // the committed level
+  // The responding node's setting for the minimum number of members of a quorum queue.
+  std::size_t target_group_size = 0;
+  // The responding node is configured to restore missing queue members automatically (PlacementSettings::is_automatic).
+  bool restores_members = true;
+  FeatureLevel feature_level = kFirstFeatureLevel;  // the feature level that the cluster has committed
   // The members whose feature level is lower than another member's, which keeps the cluster's level from rising.
   std::vector<std::string> outdated_members = {};
-  broker::ClusterMode cluster_mode = broker::ClusterMode::majority;  // as the responding node sees it
-  cluster::Outlook outlook = cluster::Outlook::continues;            // as the responding node sees it
-  bool is_needed_for_majority = false;  // refers to the responding node; see ClusterShape::needs_for_majority()
+  // What the responding node may currently do without its peers.
+  broker::ClusterMode cluster_mode = broker::ClusterMode::majority;
+  // What the responding node does if the unreachable nodes stay away.
+  cluster::Outlook outlook = cluster::Outlook::continues;
+  // The cluster has three or more nodes, and would have no majority of running voters without the responding node.
+  bool is_needed_for_majority = false;
 };
 
 // Returns a message such as "Memory alarm on node w1@localhost".
@@ -99,7 +105,8 @@ JsonValue value_of(const ClusterStatus& status);
 
 // Sets "feature_level" and "feature_level_waits_for".
 void add_feature_level(JsonMap& cells, const ClusterStatus& status);
-// Describes those two cells, as in "Feature level: 1, waits for the upgrade of b@h". Empty if they are missing.
+// Formats the cells from add_feature_level(), as in "Feature level: 1, waits for the upgrade of b@h". Returns an empty
+// string if they are missing.
 std::string feature_level_text(const JsonMap& cells);
 
 struct CertificateExpiry {
@@ -112,7 +119,7 @@ struct ListenerCertificates {
   Listener listener;
   std::string certificate_file;
   std::string ca_file;
-  std::vector<CertificateExpiry> certificate_expiries;  // one for each certificate in the file
+  std::vector<CertificateExpiry> certificate_expiries;  // the expiry of each certificate in `certificate_file`
   std::vector<CertificateExpiry> ca_expiries;
   std::string reload_error = {};  // why the current files could not be loaded; empty if they are in use
 };
@@ -127,9 +134,9 @@ struct LoggedProblem {
 // The cluster secrets that a process accepts, by their fingerprints.
 struct SecretStatus {
   std::string first = {};
-  std::string second = {};       // empty if there is only one secret
-  bool is_file_changed = false;  // the file is valid, and differs from these secrets
-  std::string file_error = {};   // empty if the file is valid
+  std::string second = {};       // the second secret's fingerprint; empty if there is only one secret
+  bool is_file_changed = false;  // the secret file is valid, but differs from the secrets in use
+  std::string file_error = {};   // why the secret file is invalid; empty if it is valid
   bool is_short = false;         // one of the secrets is short enough to be guessed
 };
 
@@ -143,11 +150,11 @@ struct LoginRisks {
 struct ProcessFindings {
   std::vector<LoggedProblem> logged = {};
   std::string configuration_error = {};         // the error in the current configuration files; empty if they are valid
-  std::set<std::string> loopback_users = {};    // may log in only from the node's host
+  std::set<std::string> loopback_users = {};    // the users who may log in only from the node's host
   std::vector<std::string> stalled_peers = {};  // reachable nodes that do not process what this one sends
   std::vector<std::string> seeds_elsewhere = {};  // seed nodes that are in another cluster
   SecretStatus secrets = {};
-  std::uint64_t vhost_definition_bytes_max = 0;  // see cluster::DefinitionLimits; 0 for no limit
+  std::uint64_t vhost_definition_bytes_max = 0;  // the memory limit for one vhost's definitions; 0 for no limit
   std::vector<QueueId> suspended_queues = {};
   LoginRisks login_risks = {};
 };
@@ -156,7 +163,8 @@ struct ProcessFindings {
 struct DamageCounts {
   std::uint64_t damaged_replicas = 0;  // replicas that are currently known to lack messages
   std::uint64_t repaired_replicas = 0;
-  std::uint64_t damaged_chunks = 0;  // a chunk that cannot be repaired is counted again at a later read
+  // The number of times that a damaged chunk was found; a chunk that cannot be repaired counts again at each read.
+  std::uint64_t damaged_chunks = 0;
   std::uint64_t repaired_chunks = 0;
   std::uint64_t scrub_passes = 0;  // completed passes; each shard scrubs separately
   std::uint64_t scrubbed_chunks = 0;
@@ -183,7 +191,7 @@ struct BackendStatus {
   std::uint64_t cache_hits = 0;  // requests answered from the cache
   std::uint64_t time_ms = 0;     // total response time
   std::uint64_t waiting = 0;     // requests currently queued or in progress
-  std::string last_error = {};   // empty if the backend has answered since its last error
+  std::string last_error = {};   // the backend's last error; empty if it has answered since
 };
 
 struct ProcessStatus {
@@ -193,13 +201,13 @@ struct ProcessStatus {
   std::int64_t uptime_s = 0;
   bool app_running = false;
   std::string waits_for = {};  // why the node does not serve clients yet; empty if it does
-  bool is_joining = false;     // see cluster::MembershipView
-  bool paused = false;         // paused by pause-minority
+  bool is_joining = false;     // the node has joined a cluster, but does not know its members yet
+  bool paused = false;         // the node has stopped serving clients because of a network partition
   bool forces_boot = false;    // RABBITMQ_FORCE_BOOT is set
   bool draining = false;
   std::string data_directory;
-  std::string config_file;  // empty if there is none
-  std::string log_file;     // empty if the node logs to standard output
+  std::string config_file;  // the configuration file's path; empty if there is none
+  std::string log_file;     // the log file's path; empty if the node logs to standard output
   std::vector<std::string> alarms;
   std::uint64_t memory_used_bytes = 0;  // memory used by messages
   // The process's resident memory, which the memory alarm compares with the limit.
@@ -211,11 +219,11 @@ struct ProcessStatus {
   std::uint64_t descriptors_used = 0;
   std::uint64_t descriptors_limit = 0;
   std::uint64_t connections = 0;
-  std::optional<std::uint32_t> connection_limit = {};  // connection_max
+  std::optional<std::uint32_t> connection_limit = {};  // the connection_max setting, if set
   std::uint64_t queues = 0;
   std::uint64_t vhosts = 0;
   std::uint64_t shards = 0;
-  std::uint32_t target_cluster_size = 1;  // target_cluster_size_hint
+  std::uint32_t target_cluster_size = 1;  // the target_cluster_size_hint setting
   std::vector<Listener> listeners;
   std::vector<ListenerCertificates> certificates = {};
   std::int64_t time_s = 0;  // Unix time of this status
@@ -224,17 +232,19 @@ struct ProcessStatus {
   std::vector<BackendStatus> auth_backends = {};
   std::vector<std::string> setting_notices = {};  // startup notices about settings that have no effect, and why
   std::uint64_t password_hashes_waiting = 0;
-  std::uint64_t password_hashes_dropped = 0;  // cumulative since the process started, like the next two
+  // Password hash requests dropped since the process started. The next two counters are cumulative too.
+  std::uint64_t password_hashes_dropped = 0;
   std::uint64_t http_logins_failed = 0;
-  std::uint64_t http_requests_rejected = 0;  // rejected by the per-user quota
+  std::uint64_t http_requests_rejected = 0;  // requests rejected by the per-user quota
   std::uint64_t http_requests_waiting = 0;
   std::uint64_t registry_connections = 0;
-  std::uint64_t registry_connection_limit = 0;  // 0 if the registry is disabled
-  std::string_view health = kHealthy;           // one of kHealthNames
-  std::uint32_t sync_latency_us = 0;            // see cluster::DiskStatus; 0 if there was no recent fsync
-  std::optional<DamageCounts> damage = {};      // nullopt unless every shard has reported
+  // The maximum number of service registry connections; 0 if the registry is disabled.
+  std::uint64_t registry_connection_limit = 0;
+  std::string_view health = kHealthy;       // the node's health, as one of kHealthNames
+  std::uint32_t sync_latency_us = 0;        // the median duration of recent small WAL fsyncs; 0 if there were none
+  std::optional<DamageCounts> damage = {};  // the damage counts of all shards; nullopt unless every shard has reported
   StallCounts stalls = {};
-  std::optional<BackupStatus> backups = {};  // nullopt if the node makes no scheduled backups
+  std::optional<BackupStatus> backups = {};  // the state of scheduled backups; nullopt if the node makes none
 };
 
 // The age of the newest scheduled backup, or of the process if there is none. Requires: `status.backups` is set.

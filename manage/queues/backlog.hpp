@@ -11,16 +11,18 @@
 
 namespace warren::manage {
 
-// A condition is not reported until it has lasted this long, since it may be a burst or a consumer restart.
+// How long a backlog condition must last before it is reported. A shorter one may be a burst or a consumer restart.
 inline constexpr std::int64_t kBacklogPatience_s = 30;
 
 struct Backlog {
-  std::int64_t oldest_age_s = 0;  // see broker::WaitingMessages
-  // Equals oldest_age_s, but is zero if the queue has no consumer, holds its messages back itself, or is a stream,
-  // whose readers may begin in the past.
+  // The time since the oldest ready message arrived; 0 if there is none (broker::WaitingMessages).
+  std::int64_t oldest_age_s = 0;
+  // How far the consumers lag behind. Equals oldest_age_s, but is zero if the queue has no consumer, holds its messages
+  // back itself, or is a stream, whose readers may begin in the past.
   std::int64_t consumer_lag_s = 0;
   double growth_per_s = 0;  // the change in ready messages per second; negative if the queue is shrinking
-  // Both estimates assume the current rates. 0 means that it has already happened, and nullopt that it never will.
+  // The estimated times until the queue is empty or full, at the current rates. 0 means that it already is, and nullopt
+  // that it never will be.
   std::optional<std::int64_t> time_to_empty_s = {};
   std::optional<std::int64_t> time_to_full_s = {};
   bool is_full = false;     // a length limit leaves no room for another message
@@ -28,10 +30,11 @@ struct Backlog {
   bool is_growing = false;  // the queue is growing and its oldest message has waited long; false for retry queues
   bool is_unread = false;   // messages have waited long and no client has asked for one; false for retry queues
   bool is_stalled = false;  // messages are ready, but the consumers have taken none for a long time
-  bool is_throttled = false;  // a pause or the rate limit holds messages back; excludes the three above
+  // A pause or the rate limit holds messages back. is_growing, is_unread and is_stalled are then false.
+  bool is_throttled = false;
 };
 
-// `traffic` is null if the queue has seen no messages.
+// Judges whether the queue's consumers keep up. `traffic`: the queue's counters; null if it has seen no messages.
 Backlog measure_backlog(const broker::Queue& queue, const broker::QueueStats& stats,
                         const broker::QueueTraffic* traffic, const Now& now);
 

@@ -26,22 +26,25 @@ enum class PartitionMerge : std::uint8_t {
   sum,         // the sum, including samples and the counters inside an object
   minimum,     // the minimum of the non-null cells
   maximum,     // the maximum of numeric cells
-  slowest,     // the maximum; null if any cell is
+  slowest,     // the maximum, or null if any partition's cell is null
   idle_since,  // the latest time; null if any partition is in use
-  state,       // "degraded" if only some partitions are in a minority
+  state,       // the queue's state, which is "degraded" if some partitions, but not all, are in a minority
 };
 
 // The metric that exports a column's cell, with a series for each queue or partition; null counts as 0. Requires: the
 // cell is a number, and needs neither QueueListing::queue nor the breakdown, which a scrape does not provide.
 struct ColumnMetric {
-  std::string_view family = {};  // see Metric::family
-  std::string_view name = {};    // empty if the column has no metric
+  // The family to request from /metrics/detailed; empty if that endpoint omits the metric.
+  std::string_view family = {};
+  std::string_view name = {};  // the metric's name; empty if the column has no metric
   std::string_view help = {};
   MetricType type = MetricType::gauge;
-  MetricLabels labels = MetricLabels::object;  // with any other value, a queue whose cell is null has no sample
-  MetricValue<NodeStats> total = nullptr;      // see Metric::total; required for a counter
-  std::string_view second_family = {};         // empty if the metric belongs to one family only
-  // A scrape orders metrics by ascending rank, and then by row order.
+  // How the metric is labeled and aggregated. Unless this is `object`, a queue whose cell is null has no sample.
+  MetricLabels labels = MetricLabels::object;
+  // Computes the node-wide value for the aggregated registry (Metric::total); required for a counter.
+  MetricValue<NodeStats> total = nullptr;
+  std::string_view second_family = {};  // a second family that also includes the metric; empty if there is none
+  // The metric's position in a scrape: metrics are ordered by ascending rank, and then by their order in the table.
   int rank = std::numeric_limits<int>::max();
 };
 
@@ -56,7 +59,7 @@ struct QueueColumn {
   ColumnMetric metric = {};
 };
 
-// The rows, in the order of the help and of the fields in the HTTP API.
+// Returns the queue columns, in the order in which the help and the HTTP API list them.
 std::span<const QueueColumn> queue_columns();
 // The names and API fields of the queue columns.
 ColumnSpecs queue_column_specs();

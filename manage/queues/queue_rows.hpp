@@ -36,23 +36,27 @@ struct CatchUpProgress {
 struct QueueListing {
   const broker::Catalog& catalog;
   const broker::QueueDefinition& definition;
-  const broker::QueueStats* stats;  // null if the queue's node is down
+  const broker::QueueStats* stats;  // the statistics from the queue's owner; null if that node is down
   // The number of messages sent to mirrors in catch-up; nullopt if no mirror is catching up.
   std::optional<std::uint64_t> synced_messages = std::nullopt;
   // The queue's node may be running, but is unreachable. `stats` is then null.
   bool unreachable = false;
-  const broker::QueueTraffic* traffic = nullptr;  // null if the queue has seen no messages
+  const broker::QueueTraffic* traffic = nullptr;  // the queue's counters; null if it has seen no messages
   SampleRanges samples = {};
-  const broker::Queue* queue = nullptr;     // null if the queue is not on this shard
-  broker::MessageBreakdown breakdown = {};  // filled only if needs_breakdown()
+  const broker::Queue* queue = nullptr;  // the queue itself; null if it is not on this shard
+  // Details that require a visit of all unacked messages; filled only if needs_breakdown().
+  broker::MessageBreakdown breakdown = {};
   LastUse use = {};
-  std::vector<ReplicaProgress> replicas = {};              // for the column kMemberProgress; the owner comes first
-  broker::QueuePhase phase = broker::QueuePhase::serving;  // valid only if `stats` is set
-  Backlog backlog = {};                                    // valid only if `stats` is set
-  std::vector<CatchUpProgress> catch_ups = {};             // for the column kCatchUps
+  // Each replica's progress, beginning with the owner's, for the column kMemberProgress.
+  std::vector<ReplicaProgress> replicas = {};
+  // The queue's phase on its owner; valid only if `stats` is set.
+  broker::QueuePhase phase = broker::QueuePhase::serving;
+  Backlog backlog = {};  // whether the consumers keep up; valid only if `stats` is set
+  // The progress of replicas that are catching up, for the column kCatchUps.
+  std::vector<CatchUpProgress> catch_ups = {};
 };
 
-// The values that both listings and metrics show.
+// Return the deduplication counters that both listings and metrics show.
 inline std::uint64_t duplicates_of(const broker::DeduplicationStats& stats) { return stats.duplicates; }
 inline std::uint64_t keys_of(const broker::DeduplicationStats& stats) { return stats.keys; }
 inline std::uint64_t evicted_keys_of(const broker::DeduplicationStats& stats) { return stats.evictions.keys; }

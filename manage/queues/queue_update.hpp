@@ -11,8 +11,8 @@
 
 namespace warren::manage {
 
-// The handler of update_queue. If any selected queue refuses the change, the user may not configure it, or it would
-// lose messages without "accept_loss", the result is an error and no queue is changed.
+// The handler of update_queue. It returns an error and changes no queue if any selected queue refuses the change, may
+// not be configured by the user, or would lose messages although "accept_loss" is not set.
 RequestStep update_queues(const JsonMap& arguments, const AdminContext& context);
 
 }  // namespace warren::manage

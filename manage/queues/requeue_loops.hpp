@@ -19,7 +19,7 @@ bool is_in_requeue_loop(const ExaminedQueue& examined);
 
 class RequeueLoops {
  public:
-  // Adds the queue if it is in a loop.
+  // Records the queue if its consumers keep requeuing the same messages.
   void add_queue(const ExaminedQueue& examined);
   // Adds the session's consumers that have just requeued a message.
   void add_session(const SessionListing& listing);
@@ -36,7 +36,7 @@ class RequeueLoops {
   static constexpr std::size_t kConsumersMax = 3;
 
   struct Consumer {
-    std::string label;       // human-readable
+    std::string label;       // describes the consumer to operators
     std::string connection;  // the connection's name in the HTTP API
   };
 

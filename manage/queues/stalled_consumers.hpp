@@ -38,7 +38,7 @@ class StalledConsumers {
 
   // A connection with unacked messages of one queue.
   struct Holder {
-    std::string name;  // human-readable
+    std::string name;  // describes the connection to operators
     std::string pid;
     std::int64_t messages = 0;
     std::int64_t oldest_s = 0;    // the age of the oldest unacked delivery
@@ -46,7 +46,7 @@ class StalledConsumers {
   };
   struct Finding {
     bool is_stalled = false;
-    std::vector<Holder> holders;  // at most kHoldersMax; those that have waited longest come first
+    std::vector<Holder> holders;  // up to kHoldersMax connections with unacked messages, the oldest delivery first
   };
 
   // Returns the queue's entry, or null if kQueuesMax has been reached.

@@ -5,7 +5,7 @@
 
 namespace warren::manage {
 
-// The whole file, as JSON.
+// Returns the complete OpenAPI description of the HTTP API, as JSON.
 std::string openapi_text();
 
 }  // namespace warren::manage

@@ -13,12 +13,12 @@ namespace warren::manage {
 
 // The form of a route's response body for status 200.
 enum class BodyForm : std::uint8_t {
-  paged_list,    // objects with the fields of the columns; with the parameter `page`, one page of them
-  list,          // such objects, without pagination
-  object,        // one such object
-  whole_object,  // one such object, on which the parameter `columns` has no effect
-  rows,          // the rows of the handler, with the names of the columns
-  row,           // one such row
+  paged_list,    // a list of objects with the columns' API fields, or one page of it if the parameter `page` is given
+  list,          // a list of objects with the columns' API fields, without pagination
+  object,        // one object with the columns' API fields
+  whole_object,  // like `object`, but the parameter `columns` has no effect
+  rows,          // the handler's rows, keyed by column name
+  row,           // one row of the handler, keyed by column name
   health,        // the result of a health check
   unknown,       // any JSON
 };
@@ -37,9 +37,10 @@ std::string operation_id(const Route& route);
 // The name of the schema of the route's objects, such as "Queue". Requires: has_schema() for its operation.
 std::string schema_name(const Route& route);
 
-// The parameters in path, query and headers. `shown_path`: the route's path, perhaps with other names in its braces.
+// Returns the route's path, query and header parameters. `shown_path`: the path as documented, whose {placeholders} may
+// be named differently from the route's.
 JsonList openapi_parameters(const Route& route, std::string_view shown_path);
-// Returns an empty map if the route reads no body.
+// Describes the route's request body. Returns an empty map if the route reads no body.
 JsonMap openapi_request_body(const Route& route);
 // The components to which openapi_parameters() refers.
 JsonMap openapi_shared_parameters();
@@ -54,7 +55,7 @@ JsonMap openapi_schemas();
 
 // Whether the fields of the operation's objects are known.
 bool has_schema(const Operation& operation);
-// The schemas of a value that is not null, and of a list.
+// Return the schema of a non-null value of this kind, and the schema of a list of `element`.
 JsonMap kind_schema(FieldKind kind);
 JsonMap list_schema(JsonMap element);
 

@@ -15,7 +15,7 @@ struct ReferencePage {
 // The references of the commands and of the HTTP API, in Markdown, and the OpenAPI file.
 std::vector<ReferencePage> reference_pages();
 
-// C++ that defines ctl::node_commands(): the rows of the commands, without handlers and routes.
+// Returns the C++ source of ctl::node_commands(): warrenctl's copy of the operation table, without handlers and routes.
 std::string command_table_source();
 
 }  // namespace warren::manage

@@ -7,11 +7,11 @@
 
 namespace warren::manage {
 
-// Returns the number of "imported" values, and the lists "skipped" (objects with "group" and "name") and "other_files".
-// An error changes nothing. The details of a "config_exists" error list the conflicting values in the same form as
-// "skipped".
+// Imports configuration values from a Nacos zip archive. Returns the number of "imported" values, and the lists
+// "skipped" (objects with "group" and "name") and "other_files". An error changes nothing. The details of a
+// "config_exists" error list the conflicting values in the same form as "skipped".
 RequestStep import_config_archive(const JsonMap& arguments, const AdminContext& context);
-// Returns the "archive" and the number of "values" in it.
+// Exports a vhost's configuration values. Returns the Nacos zip as "archive", and the number of "values" in it.
 RequestStep export_config_archive(const JsonMap& arguments, const AdminContext& context);
 
 }  // namespace warren::manage

@@ -20,16 +20,18 @@ inline constexpr std::size_t kArchiveFilesMax = 20'000;
 inline constexpr std::size_t kArchiveBytesMax = 32 << 20;
 
 struct ConfigArchive {
-  std::vector<registry::Value> values = {};   // without vhosts and checksums; the content is UTF-8
+  // The configuration values, with UTF-8 content. Their vhosts and checksums are not set.
+  std::vector<registry::Value> values = {};
   std::vector<std::string> other_files = {};  // the names of files that are not configuration values
 };
 
-// Reading and writing may each take a second. Errors are human-readable messages.
+// Unpacks a Nacos zip archive. Like write_config_archive(), it may take a second, and its error is a human-readable
+// message.
 Result<ConfigArchive, std::string> read_config_archive(std::string_view zip);
 struct PackedArchive {
   std::string zip;
 };
-// Fails if read_config_archive() would refuse the result.
+// Packs the values into a Nacos zip archive. Fails if read_config_archive() would refuse the result.
 Result<PackedArchive, std::string> write_config_archive(std::span<const registry::ValuePtr> values);
 
 }  // namespace warren::manage

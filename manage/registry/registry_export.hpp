@@ -24,12 +24,14 @@ class RegistryExport {
   bool write_some(const registry::RegistryStore& store, const Write& write);
 
  private:
-  // Returns false if the budget ran out before the service's last instance.
+  // Writes the definitions of a service and its instances. Returns false if the work budget ran out before the last
+  // instance.
   bool write_service(const registry::Name& name, const registry::Service& service, const Write& write);
 
   WorkBudget work_;
-  registry::Name next_;  // where to resume: first among the services, then among the values
-  std::optional<registry::Registrant> next_instance_;  // where to resume within that service; nullopt if not begun
+  registry::Name next_;  // the name at which to resume: a service or, once all services are written, a value
+  // The instance at which to resume within the service `next_`; nullopt if that service has not been started.
+  std::optional<registry::Registrant> next_instance_;
   bool has_all_services_ = false;
 };
 

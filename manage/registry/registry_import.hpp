@@ -23,8 +23,8 @@ class RegistryImport {
   RegistryImport(const broker::Catalog& catalog, const registry::Registry* target)
       : catalog_(catalog), target_(target) {}
 
-  // Reads one element of the list. The object fails if it is invalid, occurs twice, contradicts the kind of its
-  // service, or exceeds a limit together with those before it.
+  // Reads one element of the file's "registry" list. Records an error in `object` if the element is invalid, occurs
+  // twice, contradicts the kind of its service, or exceeds a limit together with the earlier elements.
   void read(ObjectReader& object, std::string vhost);
   // Returns the calls in file order. Omits what the registry already contains, so that an import adds no history.
   std::deque<registry::Call> take_calls() { return std::move(calls_); }
@@ -41,7 +41,7 @@ class RegistryImport {
   void add(ObjectReader& object, registry::Call call, const std::string& vhost, const registry::VhostUsage& added,
            const registry::VhostUsage& former);
   const registry::RegistryStore& store() const { return target_ != nullptr ? target_->store() : empty_store_; }
-  // Returns null if the store does not contain the service.
+  // Returns the stored service with this name, or null if there is none.
   const registry::Service* find_service(const registry::Name& name) const;
 
   const broker::Catalog& catalog_;
@@ -50,7 +50,8 @@ class RegistryImport {
   // The definitions read so far, by kind, to detect duplicates.
   std::set<std::tuple<std::string, registry::Name, registry::Address>> seen_;
   std::map<registry::Name, registry::ServiceKind> kinds_;  // the service kinds that the file specifies
-  // The usage after the calls so far. Both are read from the store when first needed.
+  // The registry's total and per-vhost usage as it will be after the calls so far. Both are read from the store when
+  // first needed.
   std::optional<registry::VhostUsage> total_;
   std::map<std::string, registry::VhostUsage> usage_by_vhost_;
   std::deque<registry::Call> calls_;

@@ -10,18 +10,20 @@
 
 namespace warren::manage {
 
-// Returns the queue of the arguments "vhost" and "queue" or its partitions; with the argument "partition", only that
-// one. Fails unless it has members and, if `type` is given, that type. `action` completes "Cannot ... a classic queue".
+// Returns the queue that the arguments "vhost" and "queue" name, or its partitions if it is partitioned; the argument
+// "partition" selects one partition. Fails unless the queue has members and, if `type` is given, is of that type.
+// `action` completes the error "Cannot ... a classic queue".
 Result<std::vector<QueueId>, AdminError> named_member_queues(const JsonMap& arguments, const AdminContext& context,
                                                              std::optional<broker::QueueType> type,
                                                              std::string_view action);
 
 struct MemberChange {
-  NodeId node;  // unset if the cluster has no such node
+  NodeId node;  // the node to add or remove; unset if the cluster has no such node
   bool is_member = false;
 };
 
-// Returns why the change would be refused. RabbitMQ's error name is both the kind and the start of the message.
+// Returns why the change would be refused, or nullopt if it is allowed. The error's kind is RabbitMQ's error name,
+// which also begins its message.
 std::optional<AdminError> check_member_change(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
                                               MemberChange change);
 
@@ -29,10 +31,11 @@ struct MemberChangeResults {
   // One row for each queue that still exists: "vhost", "name", "size" after the change, and "result", which is "ok",
   // "pending: ..." or "error: ...".
   Rows rows;
-  std::string first_error;  // empty if no change failed
+  std::string first_error;  // the first error among the changes; empty if none failed
 };
 
-// Proposes the change for each queue, some at a time, and then calls finish(). An error concerns only its own queue.
+// Proposes the change for each queue, a few queues at a time, and then calls finish(). An error for one queue does not
+// stop the others.
 RequestStep change_members(std::vector<QueueId> queues, MemberChange change, const AdminContext& context,
                            std::function<RequestStep(MemberChangeResults)> finish);
 

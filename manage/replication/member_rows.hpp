@@ -17,13 +17,13 @@ JsonValue member_progress(const QueueListing& listing);
 std::string_view leader_cell(const QueueListing& listing);
 JsonValue members_cell(const QueueListing& listing);
 JsonValue online_cell(const QueueListing& listing);
-// Stream columns; nullopt unless the queue is a stream whose owner has answered. Each chunk counts as a segment, and so
-// do the messages in memory.
+// These compute the stream columns, and return nullopt unless the queue is a stream whose owner has answered. Each
+// chunk counts as one segment, and the messages in memory count as another.
 std::optional<std::uint64_t> first_offset_cell(const QueueListing& listing);
 std::optional<std::int64_t> committed_offset_cell(const QueueListing& listing);
 std::optional<std::uint64_t> segments_cell(const QueueListing& listing);
 std::optional<JsonMap> readers_cell(const QueueListing& listing);
-// Whether the state is "minority": some members are online, but they may not serve.
+// Whether the queue's state is "minority": some members are online, but they lack a majority or are suspended.
 bool is_in_minority(const QueueListing& listing);
 
 // One node that holds a replica of a queue or partition.
@@ -31,7 +31,8 @@ struct MemberListing {
   const broker::Catalog& catalog;
   const broker::QueueDefinition& queue;
   NodeId node;
-  const JsonMap& progress;  // the cell kMemberProgress; empty if the owner was not asked or did not answer
+  // The replicas' progress (the cell kMemberProgress); empty if the owner was not asked or did not answer.
+  const JsonMap& progress;
 };
 
 // The rows of list_members, quorum_status and stream_status.

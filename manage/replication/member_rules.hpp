@@ -13,8 +13,8 @@
 
 namespace warren::manage {
 
-// Reports one problem for all queues that wait for the same nodes. A queue that serves without a member has no problem
-// of its own, because the rules for nodes report the cause.
+// Reports one problem for all queues that wait for the same nodes. A queue that still serves despite a missing member
+// is not reported, because the doctor rules for nodes report the cause.
 class MemberOutages {
  public:
   void examine(const broker::Catalog& catalog, const broker::QueueDefinition& queue);
@@ -25,7 +25,7 @@ class MemberOutages {
   struct Affected {
     std::size_t queues = 0;
     std::string first_subject;
-    std::vector<ProblemObject> objects;  // see add_linked_object()
+    std::vector<ProblemObject> objects;  // the first few affected queues (add_linked_object())
   };
 
   static Problem describe(Kind kind, const std::string& nodes, const Affected& affected);

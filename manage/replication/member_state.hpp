@@ -17,8 +17,8 @@ std::vector<QueueId> queues_with_members(const broker::Catalog& catalog);
 // Like queues_with_members(), but also includes mirrored classic queues.
 std::vector<QueueId> replicated_queues(const broker::Catalog& catalog);
 
-// Returns the owner and in-sync mirrors of a classic queue that this node can neither reach nor replace, because it
-// lacks a majority. If there are any, the queue can neither confirm nor deliver.
+// Returns the nodes of a classic queue's owner and in-sync mirrors that this node cannot reach and, lacking a majority,
+// cannot replace. If there are any, the queue can neither confirm nor deliver.
 std::vector<NodeId> irreplaceable_replicas(const broker::Catalog& catalog, const broker::QueueDefinition& queue);
 // Returns the in-sync mirrors, without irreplaceable_replicas().
 std::vector<NodeId> mirrors_shown_in_sync(const broker::Catalog& catalog, const broker::QueueDefinition& queue);

@@ -14,7 +14,7 @@ namespace warren::manage {
 enum class VerifyState : std::uint8_t {
   same,
   differs,
-  not_in_sync,  // not compared
+  not_in_sync,  // the mirror is not in sync, so it was not compared
   no_response,
 };
 
@@ -40,14 +40,14 @@ struct VerifiedMirror {
 
 struct VerifyResult {
   std::uint64_t messages = 0;             // the number of messages on the owner
-  std::uint64_t compared_by_content = 0;  // messages in the digest
+  std::uint64_t compared_by_content = 0;  // the number of messages whose content `digest` covers
   std::uint64_t digest = 0;
   std::vector<VerifiedMirror> mirrors = {};
   std::uint64_t unreadable = 0;  // messages that the owner could not read from its disk
 };
 
 Rows encode_verify_result(const VerifyResult& compared);
-// Returns nullopt if the rows are malformed. The first row is the owner's.
+// Decodes rows from encode_verify_result(), of which the first is the owner's. Returns nullopt if they are malformed.
 std::optional<VerifyResult> decode_verify_result(const Rows& rows);
 // The name of a state in rows.
 std::string_view verify_state_name(VerifyState state);

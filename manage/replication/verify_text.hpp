@@ -7,7 +7,7 @@
 
 namespace warren::manage {
 
-// Returns an error if a mirror differs or did not respond.
+// Describes the comparison of a queue with its mirrors. The result is an error if a mirror differs or did not respond.
 AdminResult describe_verification(const VerifyResult& compared, const broker::QueueDefinition& queue,
                                   const broker::Catalog& catalog);
 

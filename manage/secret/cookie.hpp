@@ -6,7 +6,7 @@
 
 namespace warren::manage {
 
-// The cookie variables, without the prefix RABBITMQ_. Bitnami's image uses the second one.
+// The environment variables that hold the Erlang cookie, without the prefix RABBITMQ_. Bitnami's image uses ERL_COOKIE.
 inline constexpr std::string_view kCookieVariables[] = {"ERLANG_COOKIE", "ERL_COOKIE"};
 // The variables with arguments for the Erlang runtime of a node.
 inline constexpr std::string_view kErlangArgumentVariables[] = {"SERVER_ERL_ARGS", "SERVER_ADDITIONAL_ERL_ARGS",

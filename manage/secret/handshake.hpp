@@ -31,12 +31,12 @@ class PeerHandshake {
   // Creates the connecting side. `expected`: the peer's name, or empty for any. `lane`: the lane number, if the
   // connection is for a lane.
   PeerHandshake(Credentials self, cluster::ConnectionPurpose purpose, std::string expected, ShardIndex lane = 0);
-  // The accepting side.
+  // Creates the accepting side.
   explicit PeerHandshake(Credentials self);
 
   struct Step {
     std::string send = {};                         // bytes to send, even if the handshake failed
-    bool done = false;                             // the peer has proven the secret
+    bool done = false;                             // the peer has proven that it knows the cluster secret
     std::optional<cluster::PeerError> error = {};  // why the handshake failed
     bool is_error_of_peer = false;                 // the error repeats the peer's rejection
     // If not empty, both directions switch to TLS with this pre-shared key after `send`. The connector is the TLS
@@ -44,7 +44,7 @@ class PeerHandshake {
     Secret tls_key = {};
     std::string send_encrypted = {};
   };
-  // Returns the first bytes of the connecting side.
+  // Returns the bytes that the connecting side sends to begin the handshake.
   std::string first_bytes();
   Step on_preamble(std::string_view preamble);
   Step on_frame(cluster::PeerFrame kind, std::string_view payload);
@@ -53,7 +53,7 @@ class PeerHandshake {
   const cluster::Hello& connector_hello() const { return transcript_.connector; }
   // The peer's name. Not authenticated until the handshake is done.
   const std::string& peer() const { return peer_hello().name; }
-  // The secret that the peer has proven. Requires: the handshake is done.
+  // The cluster secret that the peer has proven to know. Requires: the handshake is done.
   const Secret& secret() const { return secret_; }
 
  private:

@@ -7,7 +7,8 @@
 
 namespace warren::manage {
 
-// Returns a context for both sides, which accepts no certificate and resumes no session. The caller owns it.
+// Returns a TLS context for both clients and servers, which accepts no certificate and resumes no session. The caller
+// owns it.
 SSL_CTX* new_psk_context();
 
 // Copies the pre-shared key into a session created from new_psk_context(). Requires: the handshake has not begun.

@@ -8,8 +8,8 @@
 
 namespace warren::manage {
 
-// Returns "a.b" for a routing key, "a.b~HASH" with arguments, or "~" for neither. Reserved characters are
-// percent-encoded.
+// Returns the key that identifies a binding in the HTTP API: "a.b" for the routing key a.b, "a.b~HASH" if the binding
+// also has arguments, or "~" if it has neither. Reserved characters are percent-encoded.
 std::string properties_key(std::string_view routing_key, const amqp::Table& arguments);
 
 // Whether `wanted` refers to `key`. Tolerates clients that omit one level of percent-encoding in the path.

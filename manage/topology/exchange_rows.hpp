@@ -15,7 +15,8 @@ namespace warren::manage {
 ColumnSpecs exchange_column_specs();
 ColumnSpecs binding_column_specs();
 
-// The keys of these rows sort by vhost, and then by name or by source, destination and routing key.
+// Return the row of an exchange or binding. Rows sort by vhost, and then by name or by source, destination and routing
+// key.
 Row exchange_row(const broker::Catalog& catalog, const broker::Exchange& exchange, const ColumnNames& columns);
 Row binding_row(const broker::Catalog& catalog, const broker::Binding& binding, const ColumnNames& columns);
 // The binding of the queue to the default exchange.

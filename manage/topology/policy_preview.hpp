@@ -23,10 +23,11 @@ struct PolicyChange {
   VhostId vhost;
   broker::PolicyKind kind = broker::PolicyKind::user;
   std::string name;
-  std::optional<broker::PolicyDefinition> policy = {};  // nullopt if the policy is cleared
+  std::optional<broker::PolicyDefinition> policy = {};  // the new policy; nullopt if the policy is cleared
 };
 
-// Neither preview changes anything. Requires: the vhost or queue exists.
+// Predict the effects of changing a policy or a queue's type, without changing anything. Requires: the vhost or queue
+// exists.
 RequestStep preview_policy_change(const PolicyChange& change, const AdminContext& context);
 RequestStep preview_conversion(const broker::QueueDefinition& queue, broker::QueueType type,
                                const AdminContext& context);

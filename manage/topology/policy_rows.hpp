@@ -10,7 +10,8 @@
 
 namespace warren::manage {
 
-// Policies of one kind, sorted by name; definitions are JSON text. Empty if the vhost does not exist.
+// Returns a row for each of the vhost's policies of this kind, sorted by name, with its definition as JSON text. The
+// list is empty if the vhost does not exist.
 JsonList policy_rows(const broker::Catalog& catalog, std::string_view vhost, broker::PolicyKind kind);
 
 // The fields of a policy in a definitions file, without name and vhost.

@@ -8,8 +8,8 @@ namespace warren::manage {
 
 bool is_client_list(const ApiRequest& request);
 
-// Narrows `all`, which queries every connection or channel, to the path and the page of the request. The result has the
-// same form as that of counted_list_step(). Requires: is_client_list(request).
+// Narrows the query `all`, which covers every connection or channel, to those that the request's path and page select.
+// The result has the same form as counted_list_step()'s. Requires: is_client_list(request).
 RequestStep client_list_step(const ApiRequest& request, ShardQueryStep all);
 
 }  // namespace warren::manage

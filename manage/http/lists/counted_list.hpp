@@ -9,8 +9,9 @@ namespace warren::manage {
 // Whether the request lists vhosts or exchanges, and needs more than their names.
 bool is_counted_list(const ApiRequest& request);
 
-// The result is a list of rows. For a page sorted by name, it is an object with the pagination fields and the rows as
-// "items". `arguments`: the arguments of the route's operation. Requires: is_counted_list(request).
+// Lists vhosts or exchanges with their message counters. The result is a list of rows or, for a page sorted by name, an
+// object with the pagination fields and the rows as "items". `arguments`: the arguments of the route's operation.
+// Requires: is_counted_list(request).
 RequestStep counted_list_step(const ApiRequest& request, JsonMap arguments, const SampleRanges& samples,
                               const AdminContext& context);
 

@@ -50,7 +50,7 @@ class NameFilter {
   std::shared_ptr<const Regex> pattern_;
 };
 
-// Changes only ASCII letters.
+// Returns the text with its ASCII letters in lower case; other bytes are unchanged.
 std::string lower_case(std::string_view text);
 
 }  // namespace warren::manage

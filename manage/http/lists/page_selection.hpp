@@ -18,10 +18,10 @@ class PageSelection {
 
   // Whether the query asks for a page in an order that depends only on names.
   static bool applies(const QueryParameters& query);
-  // The error describes an invalid parameter. Requires: applies(query).
+  // Creates a selection from the query parameters. The error describes an invalid parameter. Requires: applies(query).
   static Result<PageSelection, AdminError> read(const QueryParameters& query);
 
-  // Call once for each object that the caller may see, in any order.
+  // Offers an object for the page. Call it once for each object that the caller may see, in any order.
   void add(std::string_view vhost, std::string_view name);
   // Returns the page's objects in order, or an error if the page is past the last one.
   Result<std::vector<Key>, AdminError> take_keys();

@@ -20,7 +20,8 @@ namespace warren::manage {
 // Produces the queues that a request selects as JSON: a plain list, or a page with its pagination fields.
 class QueueList final : public TextSource {
  public:
-  // Returns an error if the page or name filter is invalid. Requires: sample_ranges() accepts the request.
+  // Creates the list for a request. Returns an error if the page or name filter is invalid. Requires: sample_ranges()
+  // accepts the request.
   static Result<std::shared_ptr<QueueList>, AdminError> create(const ApiRequest& request, const AdminContext& context);
 
   TextProgress step(Rows rows, const AdminContext& context, std::string& text) override;
@@ -60,16 +61,18 @@ class QueueList final : public TextSource {
   std::vector<std::string> vhosts_;              // the vhosts to list, in order
   const std::size_t samples_;                    // the maximum number of samples per counter
   Phase phase_ = Phase::collecting;
-  std::size_t vhost_ = 0;                // the index in vhosts_ of the vhost being collected
-  std::optional<CatalogSlices> slices_;  // progress through that vhost's queues; nullopt before it starts
-  std::vector<QueueId> found_;           // queues found in the latest slice that are not collected yet
-  std::vector<Entry> unsorted_;          // entries whose sort keys are not known yet
+  std::size_t vhost_ = 0;  // the index in vhosts_ of the vhost being collected
+  // The progress through the current vhost's queues; nullopt before that vhost is started.
+  std::optional<CatalogSlices> slices_;
+  std::vector<QueueId> found_;   // queues found in the latest slice that are not collected yet
+  std::vector<Entry> unsorted_;  // entries whose sort keys are not known yet
   SortedRuns<Entry, Order> entries_;
-  std::vector<QueueId> queried_;  // the queues of the running query: parallel to unsorted_, or in response order
-  std::size_t total_ = 0;         // the number of queues that the user may see
-  std::size_t matching_ = 0;      // how many of those pass the name filter
-  std::size_t skip_ = 0;          // entries still to skip before the page starts
-  std::size_t left_ = 0;          // entries that may still be written
+  // The queues that the running shard query asks about, in the order of unsorted_ or of the response.
+  std::vector<QueueId> queried_;
+  std::size_t total_ = 0;     // the number of queues that the user may see
+  std::size_t matching_ = 0;  // the number of visible queues that pass the name filter
+  std::size_t skip_ = 0;      // entries still to skip before the page starts
+  std::size_t left_ = 0;      // entries that may still be written
   std::size_t written_ = 0;
 };
 
