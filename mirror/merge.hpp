@@ -26,7 +26,8 @@ struct MergeSource {
 // call.
 struct MergeTarget {
   const broker::QueueMessages& messages;
-  const broker::PositionSet& reserved;  // not to be fetched; see MirrorEffects::reserved
+  // Positions that the merge must not fetch, because this node stores divergent messages there.
+  const broker::PositionSet& reserved;
   // True if the fetched messages are inserted at their original positions. If false, a batch contains only missing
   // messages (no chunk is replaced), including those for which a stream has no offsets.
   bool keeps_positions = true;
@@ -113,7 +114,8 @@ class Merge {
   void begin_batch();
   // Adds the messages of the chunks that the batch replaces to wanted_.
   void want_replaced_chunks(const broker::QueueMessages& messages);
-  // Returns false if no node is left that may have a wanted message.
+  // Asks the next node for the wanted messages that have not arrived. Returns false if all have arrived, or no node is
+  // left to ask.
   bool request_wanted(Instant now, std::vector<OutboundReplication>& outbound);
   void send(NodeId to, ReplicationBody request, Instant now, std::vector<OutboundReplication>& outbound);
 
@@ -122,9 +124,10 @@ class Merge {
   std::vector<MergeSource> sources_;
   ReplicationId& last_id_;
   MergeTurns& turns_;
-  MergeTurns::Turn turn_;  // held from the first batch until the merge ends
+  // This merge's permission to fetch messages, held from the first batch until the merge ends.
+  MergeTurns::Turn turn_;
   Instant asks_for_turn_at_ = kNever;
-  NodeId awaited_;  // the node whose answer is outstanding; none: no request is outstanding
+  NodeId awaited_;  // the node whose answer is outstanding; unset if there is no request
   std::uint64_t request_id_ = 0;
   Instant answer_due_at_ = kNever;
   std::size_t reporting_sources_ = 0;            // how many of sources_, from the front, have sent their positions

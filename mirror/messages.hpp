@@ -56,8 +56,9 @@ struct StartReplication {
 // kinds share one numbering, so the mirror applies them in the order in which the owner sent them.
 struct ReplicationBatch {
   ReplicationId replication_id = 0;
-  std::uint64_t number = 0;  // from 1 under each replication id, without gaps
-  // Encoded as in the WAL (broker/queue/storage/wal_records.hpp); null: none.
+  // The batch's sequence number, counted from 1 without gaps under each replication id.
+  std::uint64_t number = 0;
+  // The batch's records, encoded as in the WAL (broker/queue/storage/wal_records.hpp); null if there are none.
   broker::PeerRecordsRef records;
   bool completes = false;  // catch-up ends with this batch: from here on the mirror lacks nothing
   // How many of the owner's messages the mirror still lacks after this batch, as far as the owner knows. If the mirror
@@ -109,8 +110,10 @@ struct VersionResponse {
 };
 
 struct RepairRequest {
-  std::uint64_t repair_id = 0;                     // unique while the sender's process runs
-  std::vector<broker::PositionRange> ranges = {};  // at most kRangesPerPart
+  // Identifies the request; unique while the sender's process runs.
+  std::uint64_t repair_id = 0;
+  // The positions of the requested messages, in at most kRangesPerPart ranges.
+  std::vector<broker::PositionRange> ranges = {};
 };
 
 struct RepairResponse {
@@ -132,7 +135,8 @@ struct PositionsRequest {
 // The mirror's answer to a PositionsRequest, sent in parts of at most kRangesPerPart ranges.
 struct PositionsResponse {
   VerificationId verification_id = 0;
-  bool comparable = true;  // false: the mirror is not exactly at the requested batch
+  // Whether the mirror has applied exactly the requested batches, so that the positions can be compared.
+  bool comparable = true;
   std::vector<broker::PositionRange> ranges = {};
   bool last = true;
 };
@@ -156,8 +160,8 @@ struct MessageDigest {
 
 struct DigestResponse {
   VerificationId verification_id = 0;
-  Position first = 0;                       // from the request
-  std::vector<MessageDigest> digests = {};  // ascending
+  Position first = 0;                       // the first position of the requested range
+  std::vector<MessageDigest> digests = {};  // in ascending order of position
 };
 
 using ReplicationBody = std::variant<StartReplication, ReplicationBatch, MirrorPositions, ReplicationAck,
@@ -165,7 +169,7 @@ using ReplicationBody = std::variant<StartReplication, ReplicationBatch, MirrorP
                                      VersionRequest, VersionResponse, RepairRequest, RepairResponse, MirrorKeys>;
 
 struct ReplicationMessage {
-  QueueRef queue;  // with the epoch of the sender
+  QueueRef queue;  // the queue, with the sender's epoch
   ReplicationBody content;
 };
 

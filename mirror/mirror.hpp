@@ -28,7 +28,7 @@ namespace warren::mirror {
 struct MirrorEffects {
   broker::WalRecordWriter& wal;
   std::uint64_t next_write = 0;              // number of the WAL write that gets the records
-  std::vector<ReplicationMessage>& replies;  // to the owner
+  std::vector<ReplicationMessage>& replies;  // the messages to send to the owner
   std::vector<broker::ChunkKey>& erased_chunks;
   // Positions that the mirror must not use, because this node stores divergent messages (accepted on the losing side of
   // a split brain) of the queue there. Null: none.
@@ -57,8 +57,8 @@ struct MirrorEffects {
 //   they replace it.
 class Mirror final : public broker::QueueMessages {
  public:
-  // `levels`: the queue's number of priorities. `durable`: the queue and its persistent messages survive a restart.
-  // `is_first_replica`: the WAL has no records of the queue.
+  // Creates an empty mirror. `levels`: the queue's number of priorities. `durable`: the queue and its persistent
+  // messages survive a restart. `is_first_replica`: the WAL has no records of the queue.
   Mirror(QueueRef ref, std::size_t levels, bool durable, bool is_first_replica = false)
       : QueueMessages(ref), levels_(levels), durable_(durable), gets_new_positions_(is_first_replica) {}
 
@@ -153,7 +153,7 @@ class Mirror final : public broker::QueueMessages {
                               pool::Allocator<std::pair<const Position, broker::QueuedMessage>>>;
   struct UnackedBatch {
     std::uint64_t number = 0;
-    std::uint64_t write = 0;  // the WAL write that must be durable before the ack
+    std::uint64_t write = 0;  // the WAL write that must be durable before the batch is acked
   };
 
   // Applies the owner's records. Returns false if they conflict with the mirror's contents, in which case the owner
@@ -196,19 +196,23 @@ class Mirror final : public broker::QueueMessages {
   bool has_started_ = false;                      // an owner has started replication at least once
   bool has_caught_up_ = false;                    // the catch-up of the current replication id is complete
   std::vector<broker::PeerRecordsRef> deferred_;  // unapplied catch-up batches; only if there is a sender table
-  std::size_t deferred_bytes_ = 0;    // bytes deferred under the current replication id, plus per-batch overhead
-  ReplicationId replication_id_ = 0;  // 0: no replication
+  std::size_t deferred_bytes_ = 0;  // bytes deferred under the current replication id, plus per-batch overhead
+  // The current replication id; 0 if no replication is running.
+  ReplicationId replication_id_ = 0;
   std::uint64_t received_batch_ = 0;  // the last batch received
   std::uint64_t acked_batch_ = 0;     // the last batch acknowledged as received; at most received_batch_
   std::uint64_t missing_count_ = 0;   // ReplicationBatch::missing of the last batch received
-  Position next_position_ = 1;        // higher than the position of every message
+  Position next_position_ = 1;        // an upper bound, above every message's position
   // The value of known_end() from before the current catch-up, or before the first of several interrupted ones. None if
   // the last catch-up has completed.
   std::optional<Position> known_end_before_catch_up_;
-  MessageMap messages_;                            // messages in no chunk, or in one that is being written
-  broker::ArrivalTimes arrivals_;                  // empty for a stream, whose messages carry their own times
-  broker::MessageTotals in_memory_;                // the count and size of messages_
-  std::unique_ptr<broker::QueueStorage> storage_;  // null until something is stored
+  // The messages that are not paged out, or whose chunk is still being written.
+  MessageMap messages_;
+  // When the messages arrived. Empty for a stream, whose messages carry their own times.
+  broker::ArrivalTimes arrivals_;
+  broker::MessageTotals in_memory_;  // the count and size of messages_
+  // The state of the mirror's data on disk; null until something is stored.
+  std::unique_ptr<broker::QueueStorage> storage_;
   // The stale chunks, each with its last position. A stale chunk stays until the owner has resent its messages, because
   // it may be this node's only durable copy of confirmed messages. The resent messages wait in memory, and reach the
   // WAL in the same write that drops the chunk. No stale chunk remains when catch-up ends.

@@ -29,7 +29,7 @@ struct MirrorHostEffects {
   std::vector<broker::ChunkRequest>& loads;
   std::uint64_t next_write = 1;  // the number of the WAL write that will contain the records
   broker::DurableWrites durable = {};
-  bool is_disk_behind = false;  // see MirrorEffects
+  bool is_disk_behind = false;  // the local disk cannot keep up, so mirrors refuse batches
   // The limit for Mirror::deferred_bytes() of all mirrors together. It is exceeded by at most one batch.
   std::size_t deferred_bytes_max = SIZE_MAX;
 };
@@ -45,7 +45,8 @@ class MirrorHost {
   // Creates a mirror with these contents. Requires: this shard hosts no mirror of the queue yet.
   void add(const broker::QueueDefinition& definition, const broker::QueueSettings& settings,
            broker::QueueContents contents);
-  // Erases the mirror and its messages, if this shard hosts it. `reserved`: see MirrorEffects.
+  // Erases the mirror and its messages, if this shard hosts it. `reserved`: the positions of divergent messages, which
+  // are excluded from the removal.
   void drop(QueueId id, MirrorHostEffects effects, const broker::PositionSet& reserved = {});
   // Moves the mirror's contents out and erases the mirror. Requires: this shard hosts the mirror.
   broker::QueueContents take(QueueId id);
@@ -83,11 +84,12 @@ class MirrorHost {
   void on_chunk_loaded(const broker::ChunkRequest& load, const std::vector<broker::StoredMessage>& messages,
                        MirrorHostEffects effects);
 
-  // Whether send_acks() has work.
+  // Whether any mirror may owe an ack, so that send_acks() must be called.
   bool has_work() const { return !ack_due_.empty(); }
   // Sends one ack per mirror with input since the last call.
   void send_acks(MirrorHostEffects effects);
-  // Call when more WAL writes have become durable. send_acks() must follow.
+  // Schedules the acks that were waiting for the WAL. Call it when more WAL writes have become durable; send_acks()
+  // must follow.
   void on_wal_durable();
   // Set while messages arrive faster than they can be paged out. Mirrors that are catching up then ack no batch as
   // durable. This applies backpressure to their owners' catch-ups, which no resource alarm does. send_acks() must
@@ -132,7 +134,7 @@ class MirrorHost {
   std::set<QueueId> dropped_;
   std::vector<QueueId> ack_due_;    // mirrors with input or an fsync since the last send_acks()
   std::vector<QueueId> pending_;    // mirrors with acks that wait for the WAL or for paging
-  std::size_t deferred_bytes_ = 0;  // the sum over mirrors_
+  std::size_t deferred_bytes_ = 0;  // the total size of all mirrors' deferred catch-up batches
   // The lowest observed value of wall clock minus monotonic clock. Tracking the minimum means that a clock that jumps
   // forward and back again changes no deadline.
   std::optional<std::int64_t> lowest_lead_ms_;

@@ -41,14 +41,14 @@ class RateLimiter {
     return tokens_ > 0;
   }
   void consume(std::size_t bytes) { tokens_ -= static_cast<std::int64_t>(std::min(bytes, kSentMax)); }
-  // Nothing will be sent for a while: next() returns kNever.
+  // Cancels the pending retry, so that next() returns kNever. Call it when nothing will be sent for a while.
   void pause() { next_ = kNever; }
   // When the next send is allowed; kNever unless try_acquire() has returned false.
   Instant next() const { return next_; }
 
  private:
   static constexpr std::int64_t kMsPerSecond = 1000;
-  static constexpr std::int64_t kBurstBytes = 256 << 10;  // burst after a pause
+  static constexpr std::int64_t kBurstBytes = 256 << 10;  // the most tokens that accumulate during a pause
   static constexpr std::uint64_t kRateMax = std::uint64_t{1} << 40;
   static constexpr std::size_t kSentMax = std::size_t{1} << 40;
 
@@ -124,15 +124,15 @@ struct MirrorProgress {
   void on_batch_sent(std::uint64_t index, std::size_t catch_up_bytes) {
     unacked_batches.push_back({++last_batch, index, catch_up_bytes});
   }
-  // The mirror has received all batches up to `up_to`. Call it before on_durable(). Returns false if that batch was
-  // never sent.
+  // Records that the mirror has received all batches up to `up_to`. Call it before on_durable(). Returns false if that
+  // batch was never sent.
   bool on_received(std::uint64_t up_to) {
     if (up_to > last_batch) return false;
     if (!unacked_batches.empty() && up_to >= unacked_batches.front().number)
       received_index = unacked_batches[up_to - unacked_batches.front().number].index;
     return true;
   }
-  // All batches up to `up_to` are durable on the mirror. Returns false if that batch was never sent.
+  // Records that all batches up to `up_to` are durable on the mirror. Returns false if that batch was never sent.
   bool on_durable(std::uint64_t up_to) {
     if (up_to > last_batch) return false;
     while (!unacked_batches.empty() && unacked_batches.front().number <= up_to) {
@@ -168,12 +168,13 @@ struct MirrorProgress {
 
   // The number of the last batch that was sent under the current replication id.
   std::uint64_t last_sent() const { return last_batch; }
-  // `last_index`: the index of the owner's last batch.
+  // Checks the invariants against `last_index`, the index of the owner's last batch.
   void check_invariants(std::uint64_t last_index) const;
 
   NodeId node;
-  // The state only advances while the replication id stays the same. The replicator resets it to disconnected when
-  // messages may have been lost, or when the mirror of a classic queue leaves the in-sync set.
+  // How far replication to this mirror has progressed. The state only advances while the replication id stays the same.
+  // The replicator resets it to disconnected when messages may have been lost, or when the mirror of a classic queue
+  // leaves the in-sync set.
   State state = State::disconnected;
   // Whether the catalog lists the mirror as in sync. The controller may make such a mirror of a classic queue the owner
   // at any time, so confirms wait for it in every state, even while it is disconnected.
@@ -184,28 +185,33 @@ struct MirrorProgress {
   bool join_proposed = false;
   bool removal_proposed = false;  // this member's removal from the in-sync set is proposed; cleared like join_proposed
   bool is_offline = false;        // this member is down or unreachable; implies State::disconnected
-  bool is_unmerged = false;       // missed an election (broker::UnmergedReplica); implies State::disconnected
-  bool is_member = false;         // counts toward the majority: the queue has members, and this one is not joining
-  bool is_leaving = false;        // this member is to be removed from the queue's members
+  // The replica missed an election and may hold messages that the owner lacks (broker::UnmergedReplica). Implies
+  // State::disconnected.
+  bool is_unmerged = false;
+  // Whether the mirror counts toward the majority: the queue has members, and this mirror is not joining.
+  bool is_member = false;
+  bool is_leaving = false;  // this member is to be removed from the queue's members
   // True if the last timed batch took longer than broker::timeouts::kMirrorLag_ms to become durable on the mirror. Only
   // used for a queue with members.
   bool is_lagging = false;
   std::uint64_t awaited_index = 0;  // the index of the batch that measure_lag() is timing
   Instant lagging_at = kNever;      // when the timed batch counts as late; kNever: no batch is timed
   Instant restart_at = 0;           // replication does not start again before this time; 0: no pause
-  // The mirror catches up even if the policy leaves that to an operator (`ha-sync-mode: manual`). Outlasts a restart of
-  // replication.
+  // Whether the mirror catches up even if the policy leaves that to an operator (`ha-sync-mode: manual`). The flag
+  // outlasts a restart of replication.
   bool must_catch_up = false;
   // The id of the current replication attempt. Replies with another id belong to an earlier attempt, and are ignored.
   ReplicationId current_replication_id = 0;
   // The queue's next position when replication started. Messages from there on reach the mirror as new changes, so
   // catch-up concerns only lower positions.
   Position live_from = 0;
-  std::vector<broker::PositionRange> positions = {};  // the parts of MirrorPositions so far; only in probing
+  // The message positions that the mirror has reported so far. Only used in State::probing.
+  std::vector<broker::PositionRange> positions = {};
   broker::PositionSet missing = {};  // positions still to send, all below live_from; only in catching_up
-  std::vector<broker::PositionRange> key_positions = {};  // the parts of MirrorKeys so far; only in probing
+  // The deduplication key positions that the mirror has reported so far. Only used in State::probing.
+  std::vector<broker::PositionRange> key_positions = {};
   broker::PositionSet missing_keys = {};  // the deduplication keys still to send, once `missing` is empty
-  std::uint64_t missing_at_start = 0;     // missing.count() when catching_up began
+  std::uint64_t missing_at_start = 0;     // how many messages the mirror lacked when catch-up began
   std::uint64_t missing_sent = 0;         // catch-up messages sent; at most missing_at_start - missing.count()
   Instant first_sent_at = 0;              // when the first catch-up message was sent; valid only if missing_sent != 0
   // The sum of catch_up_bytes in unacked_batches. No batch of catch-up is begun while it fills the window, so a mirror
@@ -228,9 +234,11 @@ struct MirrorProgress {
   // counts as sent.
   struct PostponedBatch {
     ReplicationBatch batch;
-    Instant until = 0;  // when it is sent at the latest; 0: it only waits for earlier ones
+    // The latest time to send the batch; 0 if it only waits for earlier batches.
+    Instant until = 0;
   };
-  Ring<PostponedBatch> postponed;  // oldest first; only in caught_up
+  // The batches whose sending is postponed, oldest first. Only used in State::caught_up.
+  Ring<PostponedBatch> postponed;
 
  private:
   struct SentBatch {

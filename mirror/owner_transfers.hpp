@@ -32,8 +32,8 @@ class OwnerTransfers {
   bool is_possible(const broker::QueueDefinition& definition, NodeId to) const;
   // Schedules a transfer to `to`. The queue works as usual until `begin`. Requires: the queue is not being transferred.
   void start(QueueId queue, NodeId to, Instant begin, const Now& now);
-  // Proposes the transfer as soon as the mirror has everything, and ends it if it takes too long or has become
-  // impossible. `replicator`: null if the queue has no mirrors.
+  // Proposes the transfer as soon as the target mirror has every batch on its disk, and ends it if it takes too long or
+  // has become impossible. `replicator`: null if the queue has no mirrors.
   void step(QueueRef queue, const Replicator* replicator, const Now& now, broker::OwnerProposals proposals);
   // Ends the queue's transfer. Does nothing if the queue is not being transferred.
   void end(QueueId queue) { running_.erase(queue); }
@@ -63,7 +63,7 @@ class OwnerTransfers {
   struct Transfer {
     NodeId to;
     Instant begin_ms = 0;
-    Instant deadline_ms = kNever;  // after begin_ms, and finite
+    Instant deadline_ms = kNever;  // when the transfer times out; finite, and after begin_ms
     bool begun = false;            // begin_ms has passed: commands are held, and the transfer may be proposed
     bool proposed = false;
   };

@@ -35,7 +35,7 @@ class Quorum {
   // Updates the membership from the definition. A proposal is valid only for the version that it names, so a new
   // version ends the pending membership change, whether it was committed or not.
   void set_members(const broker::QueueDefinition& definition);
-  // Whether the queue has members; false for a classic queue. The functions below require that it has.
+  // Whether the queue has members; false for a classic queue. The functions below require a queue with members.
   bool has_members() const { return seats_ != 0; }
 
   // The index of the last batch that a majority has on disk (durable_batch) or has received (received_batch); 0 if no
@@ -79,10 +79,12 @@ class Quorum {
 
   QueueRef queue_;
   std::uint64_t mirrors_version_ = 0;
-  std::uint8_t seats_ = 0;         // members, with the owner and the vacant seats; 0: a classic queue
-  std::uint8_t vacant_seats_ = 0;  // less than seats_
-  bool is_proposed_ = false;       // change_ has been proposed to the controller
-  Change change_;                  // the membership change that is planned or proposed
+  // The number of members, including the owner and members that are gone with their data; 0 for a classic queue.
+  std::uint8_t seats_ = 0;
+  // The number of members that are gone with their data; less than seats_.
+  std::uint8_t vacant_seats_ = 0;
+  bool is_proposed_ = false;  // change_ has been proposed to the controller
+  Change change_;             // the membership change that is planned or proposed
 };
 
 }  // namespace warren::mirror

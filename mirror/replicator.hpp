@@ -34,14 +34,16 @@ struct ReplicatorEffects {
   broker::OwnerProposals proposals;
   std::vector<broker::AddressedEvent>& events;  // the confirms and other events that may be sent now
   std::vector<broker::ChunkRequest>& loads;     // chunks to read for a catch-up
-  CatchUpBudget& catch_up_budget;               // the same object in all calls; outlives the replicator
+  // The memory budget for catch-ups. It must be the same object in all calls, and outlive the replicator.
+  CatchUpBudget& catch_up_budget;
   // Nodes that have been unreachable, or have processed nothing, for a long time. Replication to them is not started,
   // and publishes that wait for them are rejected.
   std::span<const NodeId> stalled = {};
   // Nodes whose backlog of unprocessed data far exceeds the flow control window. A member on such a node is
   // disconnected if the remaining members form a majority.
   std::span<const NodeId> overloaded = {};
-  std::size_t long_batch_bytes = SIZE_MAX;  // a batch of this size goes to a majority of the members first
+  // A batch of at least this size is sent to a majority of the members first, and to the others later.
+  std::size_t long_batch_bytes = SIZE_MAX;
 };
 
 // Replicates a queue's changes to its mirrors, and ensures that a client learns nothing from the owner that the next
@@ -82,7 +84,8 @@ class Replicator {
   // Suspends replication until on_elected(). Replication makes the other replicas equal to this one, so a candidate
   // would erase from them the very messages that it lacks. Requires: end_batch() has not been called.
   void await_election() { is_candidate_ = true; }
-  // The candidate has won, and replication may start. `write`: the WAL write with the owner's new version; 0: none.
+  // Lets replication start, because this node has won the election. `write`: the WAL write with the owner's new
+  // version; 0: none.
   void on_elected(std::uint64_t write) {
     is_candidate_ = false;
     version_write_ = write;
@@ -101,9 +104,10 @@ class Replicator {
   // Whether any mirror has caught up in this epoch. If so, a new mirror may be its replacement, and catches up without
   // an operator's request.
   bool has_had_complete_mirror() const { return !ever_caught_up_.empty() || expects_successor_; }
-  // Call if a mirror had caught up under an earlier replicator of this epoch (see has_had_complete_mirror()).
+  // Records that a mirror had caught up under an earlier replicator of this epoch, so that its replacement catches up
+  // without an operator's request.
   void expect_successor() { expects_successor_ = true; }
-  // The node is online again. Returns whether end_batch() should be called soon.
+  // Called when `node` is online again. Returns whether end_batch() should be called soon.
   bool on_peer_found(NodeId node);
 
   // The queue writes the changes, confirms and events of a batch here.
@@ -172,7 +176,7 @@ class Replicator {
 
   // Whether the queue has written something since the last end_batch().
   bool has_open_batch() const { return !records_.empty() || !confirms_.empty() || !events_.empty(); }
-  // `definition`: the queue's definition in the catalog; null if there is none.
+  // Checks the invariants against the queue's catalog definition, which is null if there is none.
   void check_invariants(const broker::QueueDefinition* definition) const;
 
  private:
@@ -234,21 +238,25 @@ class Replicator {
   ReplicationId& last_replication_id_;
   std::uint64_t mirrors_version_ = 0;  // the version of the last mirror list; proposals name it
   Quorum quorum_;
-  bool has_lost_majority_ = false;       // always false for a classic queue
-  bool has_wait_expired_ = false;        // see set_wait_expired()
-  bool is_candidate_ = false;            // the election is not won yet; all mirrors are disconnected
-  std::uint64_t version_write_ = 0;      // the WAL write with the owner's new version; see on_elected()
-  bool may_catch_up_ = true;             // see is_catch_up_wanted()
-  std::vector<MirrorProgress> mirrors_;  // one entry per mirror in the definition at mirrors_version_
-  std::vector<NodeId> ever_caught_up_;   // nodes whose mirror had caught up in this epoch, each once
-  bool expects_successor_ = false;       // see expect_successor()
+  bool has_lost_majority_ = false;   // the members' majority is lost; always false for a classic queue
+  bool has_wait_expired_ = false;    // the queue has waited too long for its majority or its election
+  bool is_candidate_ = false;        // the election is not won yet; all mirrors are disconnected
+  std::uint64_t version_write_ = 0;  // the WAL write with the owner's new version; see on_elected()
+  // The policy lets new mirrors catch up without an operator's request.
+  bool may_catch_up_ = true;
+  // The progress of each mirror that the queue's definition lists at mirrors_version_.
+  std::vector<MirrorProgress> mirrors_;
+  std::vector<NodeId> ever_caught_up_;  // nodes whose mirror had caught up in this epoch, each once
+  // A mirror had caught up under an earlier replicator of this epoch.
+  bool expects_successor_ = false;
   // The output of the queue in the open batch. end_batch() empties all three.
   broker::WalRecordWriter records_{broker::WalRecordWriter::LargeMessages::referred};
   std::vector<broker::AddressedEvent> confirms_;
   std::vector<broker::AddressedEvent> events_;
   broker::PendingConfirms pending_confirms_;
-  Ring<PendingEvent> pending_events_;  // ascending by index, up to batch_index_
-  std::uint64_t batch_index_;          // the index of the last batch of changes
+  // The events that wait for mirrors, in ascending order of batch index, up to batch_index_.
+  Ring<PendingEvent> pending_events_;
+  std::uint64_t batch_index_;  // the index of the last batch of changes
   // The index of the last batch for which a confirm was released. That batch is durable on a majority of the members
   // or, for a classic queue, on every mirror that has caught up and may become the owner.
   std::uint64_t confirmed_index_;
@@ -256,7 +264,8 @@ class Replicator {
     std::uint64_t index = 0;
     Position next_position = 0;  // one past the last deduplication key after that batch
   };
-  Ring<BatchEnd> batch_ends_;  // one per batch that is not durable on enough mirrors yet; ascending
+  // The end positions of the batches that are not durable on enough mirrors yet, ascending.
+  Ring<BatchEnd> batch_ends_;
   Position replicated_end_ = 0;
   Instant removals_proposed_at_ = 0;   // when propose_removals() was last due
   Instant last_used_at_ = -1'000'000;  // when the queue last sent something to clients

@@ -24,15 +24,14 @@ namespace warren::mirror {
 class Replicator;
 
 // Returns the queue's retained replicas, with `nodes` listed as unmerged because they missed an election. `own` and
-// `messages` describe the winner's replica, which below `complete_below` lacks only removed messages. Idempotent: once
-// the catalog contains the result, another call returns the same result.
+// `messages` describe the winner's replica. Any message below `complete_below` that the winner lacks was removed, not
+// lost. Idempotent: once the catalog contains the result, another call returns the same result.
 broker::RetainedReplicas with_unmerged(const broker::QueueDefinition& queue, std::span<const NodeId> nodes,
                                        const broker::ReplicaState& own, const broker::QueueMessages& messages,
                                        Position complete_below);
 
-// Returns the queue's retained replicas for the time in which an election or chunk repair waits for `nodes` because of
-// damage. The unreachable ones are listed as awaited, so that no operator command discards their
-// data unnoticed.
+// Returns the queue's retained replicas, with the unreachable `nodes` listed as awaited, so that no operator command
+// discards their data unnoticed. Used while an election or chunk repair waits for `nodes` because of damage.
 broker::RetainedReplicas with_awaited(const broker::Catalog& catalog, const broker::QueueDefinition& queue,
                                       std::span<const NodeId> nodes);
 
@@ -59,14 +58,15 @@ class ProposalTimer {
 // The input of one step of a ReplicaRelease. Requires: the referenced objects outlive the call.
 struct ServingOwner {
   const broker::Catalog& catalog;
-  const broker::QueueDefinition& queue;  // its owner is this node
+  const broker::QueueDefinition& queue;  // the queue, which this node owns
   const broker::QueueMessages& messages;
-  const broker::PositionSet& reserved;     // see MirrorEffects::reserved
-  const Replicator* replicator = nullptr;  // null: the queue has no mirrors
+  const broker::PositionSet& reserved;     // the positions at which this node stores divergent messages
+  const Replicator* replicator = nullptr;  // the queue's replicator; null if it has no mirrors
   std::uint64_t last_write = 0;            // the WAL write that contains the latest record
   std::uint64_t durable_write = 0;
-  bool may_append = true;                               // the queue and its disk can take a batch of messages
-  const std::vector<NodeId>* repair_sources = nullptr;  // the queue's entry in OpenRepairs; null: no open repair
+  bool may_append = true;  // the queue and its disk can take a batch of messages
+  // The only nodes that may still hold a chunk that is under repair; null if no chunk is under repair.
+  const std::vector<NodeId>* repair_sources = nullptr;
 };
 
 // Releases the retained replicas of one queue (those kept because they may hold messages that the owner lacks) once
@@ -102,10 +102,12 @@ class ReplicaRelease {
  private:
   struct Examination {
     NodeId node;
-    std::optional<broker::UnmergedReplica> replica = {};  // none: the replica is only awaited
-    Instant asks_at = 0;                                  // when to send the next VersionRequest
-    std::optional<broker::ReplicaState> state = {};       // the replica's answer to the VersionRequest
-    std::optional<Merge> merge = {};                      // started only once `state` is known
+    // The replica's entry in the catalog's unmerged list; none if the replica is only listed as awaited.
+    std::optional<broker::UnmergedReplica> replica = {};
+    Instant asks_at = 0;                             // when to send the next VersionRequest
+    std::optional<broker::ReplicaState> state = {};  // the replica's answer to the VersionRequest
+    // Fetches the replica's messages; started only once `state` is known.
+    std::optional<Merge> merge = {};
   };
   // The WAL write and the replication batch that must be durable for all merged messages to be safe.
   struct MergedEnd {
@@ -122,11 +124,13 @@ class ReplicaRelease {
 
   ReplicationId& last_id_;
   MergeTurns& turns_;
-  std::unique_ptr<Examination> examination_;  // null: no replica is being examined
-  std::vector<NodeId> merged_;                // replicas with nothing left to merge, until the catalog releases them
-  std::optional<MergedEnd> merged_end_;       // reset whenever merged_ grows
-  broker::PositionSet appended_;              // the former positions of the messages that step() has returned
-  bool needs_election_ = false;               // a merge requires a new epoch; never reset
+  // The running examination of a retained replica; null if there is none.
+  std::unique_ptr<Examination> examination_;
+  std::vector<NodeId> merged_;  // replicas with nothing left to merge, until the catalog releases them
+  // What must be durable before the merged replicas are released. Reset whenever merged_ grows.
+  std::optional<MergedEnd> merged_end_;
+  broker::PositionSet appended_;  // the former positions of the messages that step() has returned
+  bool needs_election_ = false;   // a merge requires a new epoch; never reset
   ProposalTimer proposal_;
   Instant deadline_ = kNever;
 };

@@ -39,7 +39,7 @@ class Verification {
     extra,    // only the mirror has the message
     content,  // the contents differ
   };
-  // The first difference found.
+  // The first difference found between the owner and a mirror.
   struct Difference {
     Position position = 0;
     std::uint64_t ordinal = 0;  // the rank of `position` among the owner's messages, from 1
@@ -69,14 +69,14 @@ class Verification {
   // The verification finishes at `until` at the latest, even if some mirrors have not answered.
   Verification(QueueRef queue, VerificationId number, Instant until) : queue_(queue), id_(number), deadline_(until) {}
 
-  // Does one step. To be called at the end of a batch, after all changes of the queue were sent to its mirrors.
-  // `replicator` is null if the queue has no mirrors.
+  // Advances the comparison by one step. To be called at the end of a batch, after all changes of the queue were sent
+  // to its mirrors. `replicator` is null if the queue has no mirrors.
   void run(const broker::QueueMessages& queue, const Replicator* replicator, Instant now,
            std::vector<OutboundReplication>& outbound, std::vector<broker::ChunkRequest>& loads);
   // Handle the responses of a mirror. run() should be called soon afterwards.
   void on(NodeId from, const PositionsResponse& response);
   void on(NodeId from, DigestResponse& response);
-  // A chunk that this verification requested was read. run() should be called soon afterwards.
+  // Called when a chunk that this verification requested has been read. run() should be called soon afterwards.
   void on_chunk_loaded(const broker::ChunkRequest& load, const std::vector<broker::StoredMessage>& messages,
                        const broker::QueueMessages& queue);
   // When run() is due at the latest.

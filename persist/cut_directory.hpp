@@ -11,7 +11,7 @@
 
 namespace warren::persist {
 
-// The size that each file had at that instant, by name.
+// Maps each file name to the size that the file had at an earlier instant.
 using FileEnds = std::map<std::string, std::uint64_t, std::less<>>;
 
 // A read-only view that contains only the files in `ends`, each truncated to the size given there. Every modification

@@ -9,7 +9,7 @@
 namespace warren::persist {
 
 enum class IoErrorKind : std::uint8_t {
-  no_space,  // may be temporary
+  no_space,  // the disk is full or a quota is used up; may be temporary
   failed,    // an error of the device or the system; may be temporary
   corrupt,   // the data read is not the data written
   foreign,   // written by a newer version, or not by Warren: must not be changed

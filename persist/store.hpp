@@ -60,7 +60,7 @@ class Store {
   // views are valid during the visit; the visit must not call the store.
   using Visit = std::function<bool(std::string_view key, std::string_view value)>;
   virtual Result<std::uint64_t, IoError> scan(StoreTable table, std::string_view from, const Visit& visit) = 0;
-  // Visits keys only. It reads no values, so it also visits keys with damaged ones.
+  // Visits the table's keys from `from` on. It reads no values, so it also visits keys whose values are damaged.
   using VisitKey = std::function<bool(std::string_view key)>;
   virtual IoResult scan_keys(StoreTable table, std::string_view from, const VisitKey& visit) = 0;
 };

@@ -97,7 +97,7 @@ enum class Expect : std::uint8_t { either, absent, present };
 
 struct SetService {
   static constexpr RegistryCommandTag kTag = RegistryCommandTag::set_service;
-  ServiceSettings settings;  // ServiceKind::any keeps the stored kind
+  ServiceSettings settings;  // the new settings; ServiceKind::any keeps the stored kind
   Expect expect = Expect::either;
 
   template <class Self, class Visitor>
@@ -152,9 +152,9 @@ using Command = std::variant<Register, Deregister, SetHealth, EndConnection, Set
 struct Limits {
   std::uint64_t instances = 0;
   std::uint64_t values = 0;
-  std::uint64_t bytes = 0;            // total size of all records except the history
-  std::uint64_t history_entries = 0;  // per value
-  std::uint64_t history_bytes = 0;    // total for all values
+  std::uint64_t bytes = 0;            // the maximum size of all records except the history
+  std::uint64_t history_entries = 0;  // the maximum number of history entries per value
+  std::uint64_t history_bytes = 0;    // the maximum size of all values' history together
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -171,7 +171,7 @@ struct Batch {
   std::uint64_t number = 0;  // sequence number within the proposing process
   WallMillis time_ms = 0;    // the proposer's wall-clock time
   Limits limits = {};
-  std::vector<std::string> commands = {};  // each encoded with write_message()
+  std::vector<std::string> commands = {};  // the commands, each encoded with write_message()
   bool renews_lists = false;  // all instance lists get this batch's time, and are pushed to their subscribers
 
   template <class Self, class Visitor>

@@ -167,8 +167,9 @@ struct Registration {
   RecordId id = 0;
   Name service;
   Lifetime lifetime = Lifetime::connection;
-  Connection connection = {};            // set only for Lifetime::connection
-  std::vector<Instance> instances = {};  // exactly one, except for Lifetime::connection
+  Connection connection = {};  // the registering connection; set only for Lifetime::connection
+  // The registered instances. Only Lifetime::connection allows any other number than one.
+  std::vector<Instance> instances = {};
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -185,7 +186,7 @@ struct Override {
   static constexpr RegistryRecordTag kTag = RegistryRecordTag::instance_override;
   RecordId id = 0;
   Name service;
-  Instance instance;  // its health is ignored
+  Instance instance;  // the instance's address and overriding values; its health is ignored
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -221,9 +222,9 @@ struct Value {
   static constexpr RegistryRecordTag kTag = RegistryRecordTag::value;
   RecordId id = 0;
   Name name;
-  std::string content = {};  // UTF-8, never empty
+  std::string content = {};  // the value's text in UTF-8; never empty
   std::string md5 = {};      // MD5 of the content, in hexadecimal
-  std::string type = {};     // such as "yaml"; never checked against the content
+  std::string type = {};     // the format, such as "yaml"; never checked against the content
   std::string application = {};
   WallMillis modified_ms = 0;
 
@@ -242,7 +243,7 @@ struct Value {
 Value make_value(Name name, std::string content, std::string_view type);
 
 struct Author {
-  std::string user = {};  // empty: an operator
+  std::string user = {};  // the user who made the change; empty for an operator
   std::string address = {};
 
   template <class Self, class Visitor>
@@ -279,7 +280,8 @@ struct InstanceList {
   bool is_persistent = false;
   bool exists = false;  // the service has instances or settings
   std::optional<ServiceSettings> settings = {};
-  WallMillis time_ms = 0;  // greater than in every earlier list of this service, on any node
+  // The list's timestamp, which is greater than that of every earlier list of this service, on any node.
+  WallMillis time_ms = 0;
   // Caches the instances' JSON for clients, keyed by filter. Only the protocol thread may use it.
   mutable std::map<std::string, std::shared_ptr<const std::string>> cached_json = {};
 };

@@ -54,12 +54,12 @@ struct Subscribe {
 // Lists the services of a vhost. Answer: Page<ServiceSummary>.
 struct ListServices {
   std::string vhost;
-  std::string group = {};  // empty: all groups
+  std::string group = {};  // the group to list; empty for all groups
   PageRange range = {};
 };
 struct ServiceSummary {
   Name service;
-  std::size_t instances = 0;  // an address counts once for each registration
+  std::size_t instances = 0;  // the instance count; an address counts once per registration
   std::size_t healthy = 0;
   bool is_persistent = false;
 };
@@ -85,7 +85,7 @@ struct StaleValues {
 // Searches the configuration values. An empty group or name matches everything. Answer: Page<ValuePtr>.
 struct SearchValues {
   Name pattern;
-  bool has_wildcards = false;  // '*' matches any string
+  bool has_wildcards = false;  // if set, '*' in the pattern matches any string
   PageRange range = {};
 };
 
@@ -101,12 +101,12 @@ struct RollBack {
   RecordId id = 0;
 };
 
-// Answer: Page<Namespace>, with the vhosts in which the user has permissions.
+// Lists the vhosts in which the user has permissions. Answer: Page<Namespace>.
 struct ListNamespaces {};
 struct Namespace {
   std::string vhost;
   std::size_t values = 0;
-  std::string description = {};  // of the vhost
+  std::string description = {};  // the vhost's description
 };
 
 // Requests an access token. Answer: Token. Requires: the credentials identify a user.
@@ -118,7 +118,7 @@ struct Token {
   bool is_administrator = false;
 };
 
-// Checks only the credentials.
+// A call that only verifies the request's credentials.
 struct CheckLogin {};
 
 using CallVariant = std::variant<Register, Deregister, SetOverride, SetService, DeleteService, SetValue, RemoveValue,
@@ -129,18 +129,20 @@ using Answer = std::variant<std::monostate, BeatAnswer, ListPtr, Page<ServiceSum
                             Page<ValuePtr>, Page<HistoryPtr>, Page<Namespace>, Token>;
 using Outcome = Result<Answer, Error>;
 
-// If neither field is set, the client acts as the anonymous user, if one is configured.
+// The credentials of a request. If neither field is set, the client acts as the anonymous user, if one is configured.
 struct Credentials {
   std::string token = {};
-  access::PrincipalPtr user = {};  // accepted by the chain of backends, or the operator; overrides the token
+  // A user whom the authentication backends have accepted, or the operator. If set, `token` is ignored.
+  access::PrincipalPtr user = {};
 
   bool is_operator() const { return user != nullptr && user->is_operator(); }
 };
 
 // A call from a client or an operator. Each request gets exactly one Response.
 struct Request {
-  ClientId client = 0;   // zero: the sender has no connection that could own instances or receive pushes
-  std::uint64_t id = 0;  // chosen by the driver
+  // The sender's connection; zero if it has none that could own instances or receive pushes.
+  ClientId client = 0;
+  std::uint64_t id = 0;  // chosen by the driver, to match the Response to this request
   Credentials credentials = {};
   std::string address = {};  // the client's network address, recorded in the history
   Call call = CheckLogin{};

@@ -23,12 +23,15 @@ struct Settings {
   // The metadata size limit for one instance or service; at most kMetadataBytesMax. Dubbo lists all methods of a
   // service in the metadata.
   std::uint64_t metadata_bytes_max = 16 << 10;
-  std::string anonymous_user = {};  // empty: clients must log in
-  access::LoginRules logins = {};   // the same rules as for AMQP; they decide which tokens are valid, and from where
-  std::vector<Secret> token_keys = {Secret()};  // used until the first TokenKeys input
-  Instant grace_ms = 15'000;                    // how long the instances of a lost node are kept
-  bool is_on = false;                           // this node listens for registry clients
-  bool has_probes = true;                       // probe the health of persistent instances
+  // The user as whom clients without credentials act. If empty, clients must log in.
+  std::string anonymous_user = {};
+  // The login rules, shared with AMQP. They decide which tokens are valid, and from where.
+  access::LoginRules logins = {};
+  // The keys that sign tokens until the first TokenKeys input.
+  std::vector<Secret> token_keys = {Secret()};
+  Instant grace_ms = 15'000;  // how long the instances of a lost node are kept
+  bool is_on = false;         // this node listens for registry clients
+  bool has_probes = true;     // probe the health of persistent instances
 };
 
 // The suffix of the registry's listener names, as in "http/registry".
@@ -39,7 +42,8 @@ struct View {
   const broker::Catalog& catalog;
   Connection process;  // identifies this node's process; `client` is zero
   Now now;
-  NodeId leader = {};       // none: this node reaches no leader with a majority
+  // The Raft leader; none if this node reaches no leader with a majority.
+  NodeId leader = {};
   bool is_serving = false;  // the store is up to date, and clients may connect
   // Whether instance heartbeats from every running node can reach this node, directly or through one other node.
   bool gets_all_beats = false;

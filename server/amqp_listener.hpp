@@ -27,7 +27,7 @@ class AmqpListener {
   struct ListenerHandler {
     std::function<void()> on_listening;
     std::function<void(boost::asio::ip::tcp::socket)> on_accepted;
-    // Returns the context that accepts a socket and calls the handler above. If null, the listener's own is used.
+    // Returns the context that accepts a socket and calls on_accepted. If null, the listener's own context is used.
     std::function<boost::asio::io_context&()> accepting_context = nullptr;
   };
 
@@ -42,14 +42,14 @@ class AmqpListener {
   const std::string& error() const { return error_; }
   // Callable from any thread.
   bool is_listening() const { return is_listening_; }
-  // Differs from the configured port if the node may choose another one. Callable from any thread.
+  // The bound port, which may differ from the configured port if `choose_port` is set. Callable from any thread.
   std::uint16_t port() const { return port_; }
   const ListenerSettings& settings() const { return options_.where; }
 
  private:
   class AcceptLoop;
 
-  // Returns why the port cannot be bound, or an empty string on success.
+  // Binds the port. Returns an error message, or an empty string on success.
   std::string bind();
   void listen();
   void listen_later(std::string_view why);
@@ -59,11 +59,11 @@ class AmqpListener {
   boost::asio::ip::tcp::acceptor acceptor_;  // holds the port until the listener listens
   std::optional<persist::FileDescriptor> listening_;
   boost::asio::steady_timer retry_timer_;
-  PortClaim port_claim_;  // used only if the node chooses the port
+  PortClaim port_claim_;  // this node's claim on the port; used only if the node chooses the port
   std::atomic<std::uint16_t> port_;
   std::atomic<bool> is_listening_ = false;  // whether `listening_` is set
   bool is_open_ = false;
-  std::string error_;  // while this is not empty, `retry_timer_` runs
+  std::string error_;  // why listening failed; while this is not empty, `retry_timer_` runs
 };
 
 }  // namespace warren::server

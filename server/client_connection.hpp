@@ -20,9 +20,9 @@ class SessionThread {
   virtual void run_input(shard::ShardInput input) = 0;
   // Called when this session's connection has closed.
   virtual void on_closed(SessionId session) = 0;
-  // See Session::body_space().
+  // Returns a buffer into which the session's next message body bytes can be read directly; empty if there is none.
   virtual std::span<char> body_space(SessionId session) const = 0;
-  // See Session::has_login().
+  // Whether the session's client has authenticated.
   virtual bool has_login(SessionId session) const = 0;
 
   ClientPacing pacing;
@@ -32,14 +32,14 @@ class SessionThread {
   ~SessionThread() = default;
 };
 
-// Lives on one shard's thread. Holds no buffer while idle: input goes through a buffer of the thread, and output
-// belongs to the session.
+// The socket of one client. Lives on one shard's thread. Holds no buffer while idle: input goes through a buffer of the
+// thread, and output belongs to the session.
 class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
  public:
   ClientConnection(SessionThread& thread, SessionId session, ByteStream stream);
 
   void start() { wait_readable(); }
-  // Requires: ClientBytesSent was reported for the previous output.
+  // Starts sending the output to the client. Requires: ClientBytesSent was reported for the previous output.
   void write(broker::session::Output output);
   void set_reading(bool on);
   // Reports ClientHungUp if the client has closed or reset the connection. Reads no input.
@@ -55,10 +55,10 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
  private:
   void wait_readable();
   void on_readable();
-  // Returns whether the socket may have more input.
+  // Reads once from the socket, and returns whether it may have more input.
   bool read_some(Instant now);
   void wait_writable();
-  // `resumed`: the socket was full and has become writable.
+  // Writes pending output to the socket. `resumed`: the socket was full and has become writable.
   void write_some(bool resumed = false);
   void on_written();
   void finish();

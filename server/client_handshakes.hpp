@@ -28,8 +28,9 @@ struct AcceptedClient {
   broker::session::ClientAddress address;
 };
 
-// Runs on the listeners' thread, so that many new clients do not delay the messages of others. Unfinished handshakes
-// are limited in number and duration; at the limit, a new one evicts the oldest from the busiest address.
+// Runs the PROXY and TLS handshakes on the listeners' thread, so that many new clients do not delay the messages of
+// others. Unfinished handshakes are limited in number and duration; at the limit, a new one evicts the oldest from the
+// busiest address.
 class ClientHandshakes {
  public:
   using ReadyHandler = std::function<void(AcceptedClient)>;
@@ -38,8 +39,8 @@ class ClientHandshakes {
   ClientHandshakes(boost::asio::io_context& context, const AmqpListenerSettings& settings, Networks proxies,
                    ReadyHandler on_ready);
 
-  // `tls`: the TLS server of the accepting listener, or null for plain text. A client that violates the protocol is
-  // disconnected, and the reason is logged.
+  // Starts a new client's handshake. `tls`: the TLS server of the accepting listener, or null for plain text. A client
+  // that violates the protocol is disconnected, and the reason is logged.
   void start(boost::asio::ip::tcp::socket socket, const TlsServer* tls);
   // Accepts a client that needs neither a PROXY header nor TLS. Returns nullopt if it has already disconnected.
   // Callable from any thread.
@@ -71,11 +72,11 @@ class ClientHandshakes {
   const ReadyHandler on_ready_;
   const std::size_t pending_max_;
   Crowd crowd_;
-  std::map<std::uint64_t, PendingClientRef> pending_;  // in the order in which they started
+  std::map<std::uint64_t, PendingClientRef> pending_;  // the unfinished handshakes, oldest first
   std::uint64_t last_number_ = 0;
   boost::asio::steady_timer timer_;  // runs while clients are pending
   std::chrono::steady_clock::time_point log_period_began_{};
-  std::uint64_t period_refusals_ = 0;  // refusals in the current period
+  std::uint64_t period_refusals_ = 0;  // clients refused since log_period_began_
 };
 
 }  // namespace warren::server

@@ -12,7 +12,8 @@
 
 namespace warren::server {
 
-// Long turns need the fewest system calls, but other clients wait for their end (decision 1). One per shard.
+// Decides how much input a shard reads from one client at a time (a turn). Long turns need the fewest system calls, but
+// make other clients wait (decision 1). Each shard has one instance.
 class ClientPacing {
  public:
   // A read or write of this size is bulk traffic.
@@ -21,7 +22,7 @@ class ClientPacing {
   // The state for one connection.
   struct Client {
     Instant bulk_until = 0;
-    std::uint32_t turn_bytes = 4 * kBulkBytes;  // input that takes about one short turn
+    std::uint32_t turn_bytes = 4 * kBulkBytes;  // the input size that takes about kShortTurn to process
     std::uint32_t written_bytes = 0;            // bytes written since the last read, up to kBulkBytes
   };
   // The time that processing one input took.

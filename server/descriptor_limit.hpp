@@ -7,7 +7,7 @@
 
 namespace warren::server {
 
-// Thread-safe.
+// Decides whether enough file descriptors remain to accept a client. Thread-safe.
 class DescriptorLimit {
  public:
   // `process_limit`: descriptors that the process may have open.
@@ -20,7 +20,7 @@ class DescriptorLimit {
   bool exhausted(int lowest_free);
 
  private:
-  int clients_end_;  // clients get only numbers below it
+  int clients_end_;  // clients may only use descriptors below this number
   std::atomic<bool> exhausted_ = false;
 };
 

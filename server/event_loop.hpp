@@ -11,7 +11,7 @@ namespace warren::server {
 // Decides whether an idle thread polls before it sleeps. Each fruitless poll doubles the pause until the next one.
 class PollBackoff {
  public:
-  // Call once per event.
+  // Returns whether to poll before sleeping. Call it once per event.
   bool should_poll() { return events_left_ == 0 || (--events_left_, false); }
   void on_poll(bool found_event) {
     pause_ = found_event ? pause_ * 3 / 4 : std::min(pause_ * 2 + 1, kPauseMax);
@@ -21,7 +21,7 @@ class PollBackoff {
  private:
   static constexpr unsigned kPauseMax = 256;
 
-  unsigned pause_ = 0;  // measured in events
+  unsigned pause_ = 0;  // how many events to skip after a fruitless poll
   unsigned events_left_ = 0;
 };
 

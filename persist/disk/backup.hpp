@@ -30,7 +30,7 @@ enum class BackupKind : std::uint8_t {
 
 struct BackupDescription {
   BackupKind kind = BackupKind::node;
-  std::string contents;  // lines for operators
+  std::string contents;  // a description of the backup for operators
 };
 
 class BackupWriter {
@@ -89,9 +89,11 @@ IoResult check_backup_directory(const std::string& directory);
 // A subdirectory of the directory in which backups are kept.
 struct ListedBackup {
   std::string name;
-  std::optional<BackupKind> kind;  // none: the backup is being written, was interrupted or lacks files
-  std::uint64_t bytes = 0;         // total size of the files; 0 without a `kind`
-  WallSeconds made_s = 0;          // from `contents`, or else the directory's modification time
+  // The kind of a complete backup; none if the backup is being written, was interrupted or lacks files.
+  std::optional<BackupKind> kind;
+  std::uint64_t bytes = 0;  // total size of the files; 0 without a `kind`
+  // When the backup was made, according to its `contents` file, or else the directory's modification time.
+  WallSeconds made_s = 0;
 };
 
 // Returns the backups in the directory, the newest first, and at most kListedBackupsMax. Checks the

@@ -1,4 +1,4 @@
-// The interfaces of persist/file.hpp over POSIX.
+// Implements the Directory interface on a POSIX file system, and the lock of a data directory.
 #pragma once
 
 #include <cstdint>

@@ -54,8 +54,8 @@ class DiskFile : public File {
   void deallocate(std::uint64_t offset, std::uint64_t bytes) override;
   std::uint64_t allocated_bytes() const override;
 
-  // Allocates the space, which reads as zeros. Only a small file gets write_zeros(), because the caller waits. Not
-  // durable before sync().
+  // Allocates `bytes` of disk space, which reads as zeros. Only a small file is also overwritten with write_zeros(),
+  // because the caller waits. Not durable before sync().
   IoResult fill(std::uint64_t bytes);
 
  private:

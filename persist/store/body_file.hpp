@@ -38,10 +38,10 @@ class BodyFile {
   using Overlap = std::pair<BodyLocation, BodyLocation>;
   std::optional<Overlap> restore(std::vector<BodyLocation> values);
 
-  // Places a value, which can be read after the next successful flush(). Requires: `value` stays unchanged until that
-  // flush has returned, because it is not copied.
+  // Assigns a location in the file to a value, which can be read after the next successful flush(). Requires: `value`
+  // stays unchanged until that flush has returned, because it is not copied.
   BodyLocation add(const SplicedBytes& value);
-  // Makes all added values durable. After an error they must be released.
+  // Makes all added values durable. After an error, the caller must release() those values.
   IoResult flush();
   // Frees the space of a value.
   void release(const BodyLocation& value);
@@ -66,14 +66,17 @@ class BodyFile {
   void finish_shared_page();
 
   Directory* directory_;
-  std::unique_ptr<File> file_;  // null until something is written
+  std::unique_ptr<File> file_;  // the open file; null until something is written
   FreePages pages_;
   std::unordered_map<std::uint64_t, std::uint32_t> values_in_page_;  // value count of each shared page
 
-  std::optional<std::uint64_t> shared_page_;  // takes more small values until the next flush
+  // The page to which small values are added until the next flush.
+  std::optional<std::uint64_t> shared_page_;
   SplicedBytes shared_bytes_;
-  std::vector<SplicedBytes> finished_shared_pages_;  // kept until the next flush, like the callers' values
-  std::vector<std::string_view> staged_;             // contiguous in the file, and not written yet
+  // The contents of finished pages of small values, kept until the next flush.
+  std::vector<SplicedBytes> finished_shared_pages_;
+  // The pieces that wait to be written, which are contiguous in the file.
+  std::vector<std::string_view> staged_;
   std::uint64_t staged_bytes_ = 0;
   std::uint64_t staged_offset_ = 0;
   std::optional<IoError> write_error_;  // first write error since the last flush

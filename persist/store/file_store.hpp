@@ -26,7 +26,7 @@ namespace warren::persist {
 class LmdbIndex;
 
 struct FileStoreSettings {
-  bool compact = false;    // first return unused space to the disk
+  bool compact = false;    // return unused space to the disk when the store is opened
   bool read_only = false;  // repair nothing, and refuse commits
 };
 
@@ -66,7 +66,8 @@ class FileStore final : public Store {
   FileStore(const FileStoreSettings& settings, BodyFile bodies, std::unique_ptr<LmdbIndex> index);
 
   IoResult restore_body_file();
-  // Repeats a step of the index that lacked space, after the body file has returned its free pages.
+  // Runs an index operation. If it fails for lack of space, returns the body file's free pages to the file system and
+  // runs it again.
   template <class Step>
   auto with_space(const Step& step);
   void release(const std::vector<BodyLocation>& bodies);

@@ -29,12 +29,13 @@ class FreePages {
   }
 
  private:
-  using Runs = std::map<std::uint64_t, std::uint64_t>;  // length by first page; no two runs touch
+  // Maps the first page of each free run to its length. No two runs touch.
+  using Runs = std::map<std::uint64_t, std::uint64_t>;
   void insert(std::uint64_t first, std::uint64_t pages);
   Runs::iterator erase(Runs::iterator run);
 
   Runs runs_;
-  std::set<std::pair<std::uint64_t, std::uint64_t>> by_length_;  // length and first page
+  std::set<std::pair<std::uint64_t, std::uint64_t>> by_length_;  // the free runs, as (length, first page)
   std::uint64_t end_ = 0;
   std::uint64_t free_ = 0;
 };

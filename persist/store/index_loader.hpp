@@ -25,7 +25,7 @@ enum class IndexFileStatus : std::uint8_t {
 };
 
 struct LoadedIndex {
-  std::unique_ptr<LmdbEnvironment> environment;  // in memory
+  std::unique_ptr<LmdbEnvironment> environment;  // the loaded records, in an in-memory environment
   std::array<IndexFileStatus, 2> files{};
   bool has_loss = false;  // both files are damaged, and records are missing or outdated
 };

@@ -18,7 +18,7 @@ namespace warren::persist {
 
 inline constexpr std::string_view kSummaryKey{"\0", 1};
 
-// A key with its value. As a change, it erases the key if it has no value. Keys have 1 to 255 bytes.
+// A key with its value. In a list of changes, a record without a value erases its key. Keys have 1 to 255 bytes.
 struct IndexRecord {
   std::string key;
   std::optional<std::string> value = {};

@@ -33,7 +33,8 @@ class LmdbEnvironment {
   using Opened = Result<std::unique_ptr<LmdbEnvironment>, IoError>;
   // Returns an empty environment that needs no disk.
   static Opened create_in_memory();
-  // Requires: `file` is the file at `path`, and copy_to() has filled it with records that `summary` describes.
+  // Opens an environment on disk. Requires: `file` is the file at `path`, and copy_to() has filled it with records that
+  // `summary` describes.
   static Opened open(std::string path, std::unique_ptr<File> file, const IndexSummary& summary);
   LmdbEnvironment(const LmdbEnvironment&) = delete;
   ~LmdbEnvironment() { mdb_env_close(environment_); }
@@ -43,7 +44,7 @@ class LmdbEnvironment {
   Result<std::vector<IndexRecord>, IoError> commit(std::span<const IndexRecord> changes, std::uint64_t sequence);
   IoResult sync() { return file_->sync(); }
 
-  // Returns nothing for a missing key, and IoErrorKind::corrupt for a damaged record.
+  // Returns the key's value, nullopt for a missing key, and IoErrorKind::corrupt for a damaged record.
   Result<std::optional<std::string>, IoError> get(std::string_view key);
   // Visits records from `from` on in order, until visit returns false. Skips damaged ones and returns their number.
   // Requires: from > kSummaryKey.
@@ -63,7 +64,7 @@ class LmdbEnvironment {
   using Transaction = std::unique_ptr<MDB_txn, void (*)(MDB_txn*)>;
 
   LmdbEnvironment(std::string path, std::unique_ptr<File> file) : path_(std::move(path)), file_(std::move(file)) {}
-  // These return error numbers of LMDB.
+  // The next three functions return LMDB error numbers.
   int begin(unsigned flags, Transaction& transaction);
   int write(std::span<const IndexRecord> changes, IndexSummary& summary, std::vector<IndexRecord>& replaced);
   int change(MDB_txn* transaction, const IndexRecord& record, IndexSummary& summary,
@@ -79,8 +80,8 @@ class LmdbEnvironment {
   MDB_env* environment_ = nullptr;
   MDB_dbi database_ = 0;
   IndexSummary summary_;          // summary as of the last commit
-  std::uint64_t used_bytes_ = 0;  // up to the last page that LMDB has allocated
-  std::uint64_t map_bytes_ = 0;   // at least used_bytes_
+  std::uint64_t used_bytes_ = 0;  // the size of the data, up to the last page that LMDB has allocated
+  std::uint64_t map_bytes_ = 0;   // the size of LMDB's memory map; at least used_bytes_
   std::uint64_t gets_ = 0;
 };
 

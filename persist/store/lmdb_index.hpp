@@ -37,7 +37,8 @@ class LmdbIndex {
   // Whether records were missing or outdated at the start.
   bool has_loss() const { return has_loss_; }
 
-  // Prepares for a commit. After it succeeds, both files contain exactly the successful commits.
+  // Prepares for a commit by replacing any index file that is not current. After it succeeds, both files contain
+  // exactly the successful commits.
   IoResult prepare();
   // Applies the changes in order, and returns the records that they replaced or erased. Durable on return. After an
   // error readers see none of the changes, but a restart may find all of them until prepare() succeeds.
@@ -62,14 +63,19 @@ class LmdbIndex {
   const std::string path_;
   bool has_loss_;
 
-  std::mutex write_mutex_;                                 // guards the next members; lock before read_mutex_
-  std::unique_ptr<LmdbEnvironment> in_memory_;             // null after the first file is written
-  std::array<std::unique_ptr<LmdbEnvironment>, 2> files_;  // null: must be replaced before the next commit
-  std::array<IndexFileStatus, 2> statuses_;                // status of each file on disk
-  std::optional<IoError> unreported_;                      // an error that the other file has covered
+  std::mutex write_mutex_;  // guards the next members; lock before read_mutex_
+  // The loaded records; null after the first file is written.
+  std::unique_ptr<LmdbEnvironment> in_memory_;
+  // The environments of the two index files. A null entry must be replaced before the next commit.
+  std::array<std::unique_ptr<LmdbEnvironment>, 2> files_;
+  std::array<IndexFileStatus, 2> statuses_;  // status of each file on disk
+  // An error in one file that failed no commit or read, because the other file worked. prepare() returns it once.
+  std::optional<IoError> unreported_;
 
-  std::mutex read_mutex_;      // held while `readable_` is used
-  LmdbEnvironment* readable_;  // contains exactly the successful commits; changed only with both mutexes
+  std::mutex read_mutex_;  // held while `readable_` is used
+  // The environment that readers use, which contains exactly the successful commits. Changed only while both mutexes
+  // are held.
+  LmdbEnvironment* readable_;
 };
 
 }  // namespace warren::persist

@@ -42,9 +42,10 @@ namespace warren::persist {
 
 inline constexpr std::uint32_t kWalVersion = 2;
 inline constexpr std::uint64_t kFirstBatchOffset = 4096;  // offset of the first batch
-inline constexpr std::uint64_t kHeaderCopyOffset = 512;   // offset of the second copy
+inline constexpr std::uint64_t kHeaderCopyOffset = 512;   // offset of the segment header's second copy
 inline constexpr std::uint64_t kSegmentHeaderBytes = 64;
-inline constexpr std::uint64_t kSegmentHeadersBytes = 1024;  // both copies are in the first bytes of the file
+// The length of the file prefix that contains both copies of the segment header.
+inline constexpr std::uint64_t kSegmentHeadersBytes = 1024;
 inline constexpr std::uint64_t kBatchHeaderBytes = 40;
 inline constexpr std::uint64_t kBatchPayloadBytesMax = 1u << 31;
 
@@ -74,7 +75,7 @@ constexpr std::uint64_t offset_in_segment(std::uint64_t begin, std::uint64_t pos
   return kFirstBatchOffset + (position - begin);
 }
 
-// Writes all kSegmentHeaderBytes: both copies and zeros.
+// Writes the first kFirstBatchOffset bytes of a segment to `to`: both copies of the header, padded with zeros.
 void write_segment_headers(const SegmentHeader& header, char* to);
 // Reads one copy of the header, or returns nullopt if it is damaged. For another format version, only `version` is
 // valid. Requires: at least kSegmentHeaderBytes.
@@ -84,7 +85,7 @@ std::optional<SegmentHeader> read_segment_header(std::string_view bytes);
 // kSegmentHeadersBytes.
 std::optional<SegmentHeader> read_segment_headers(std::string_view bytes);
 
-// Writes all kBatchHeaderBytes, with the checksum of the header.
+// Writes a batch header of kBatchHeaderBytes to `to`, including the header's checksum.
 void write_batch_header(const SegmentHeader& segment, const BatchHeader& batch, char* to);
 // Reads the batch header at this LSN of the segment, or returns nullopt if its checksum is wrong. Does not check the
 // payload. Requires: at least kBatchHeaderBytes.

@@ -13,7 +13,7 @@
 
 namespace warren::persist {
 
-// A WAL file that is allocated at its full size. `file` is null until it is needed.
+// A WAL file that is allocated at its full size. `file` is null until the file is opened.
 struct PooledFile {
   std::string name;
   std::shared_ptr<File> file;
@@ -36,7 +36,7 @@ class SegmentPool {
 
   std::size_t size() const { return files_.size(); }
 
-  // While `on`, the pool neither creates nor removes a file. The caller does, with next_preallocation() and
+  // While `on`, the pool neither creates nor removes files. The caller must do both, using next_preallocation() and
   // take_obsolete().
   void delegate_files(bool on) { delegates_files_ = on; }
   bool delegates_files() const { return delegates_files_; }
@@ -67,7 +67,8 @@ class SegmentPool {
   std::uint64_t next_file_number_;
   bool is_preallocating_ = false;
   bool delegates_files_ = false;
-  std::optional<IoError> preallocation_error_;  // kept until the pool gets a file again
+  // Why the last preallocation failed; kept until the pool gets a file again.
+  std::optional<IoError> preallocation_error_;
   std::vector<PooledFile> files_;
   std::vector<std::string> obsolete_;
 };

@@ -12,7 +12,7 @@
 
 namespace warren::persist {
 
-// A segment according to its header.
+// A WAL segment to read: its header, its file, and where its valid batches end.
 struct WalSegment {
   SegmentHeader header;
   SegmentFile file;

@@ -11,9 +11,10 @@
 namespace warren::persist {
 
 struct SegmentScan {
-  std::vector<WalSegment> segments;   // to be read; ordered by number, with their bounds
+  std::vector<WalSegment> segments;   // the segments to read, ordered by number, with their bounds set
   std::vector<SegmentFile> recycled;  // reusable: old segments, and files that were never used
-  // Both copies of the header are damaged, or a power failure interrupted the start of the segment.
+  // The files without a readable header: both copies are damaged, or a power failure interrupted the start of the
+  // segment.
   std::vector<SegmentFile> unreadable;
   SegmentNumber highest = 0;  // highest number in any readable header
   std::uint64_t next_file_number = 0;

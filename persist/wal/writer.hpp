@@ -39,7 +39,8 @@ class SyncTask {
   friend class WalWriter;
 
   std::vector<std::shared_ptr<File>> files_;
-  std::uint64_t end_lsn_ = 0;  // everything before it is in these files or already durable
+  // All batches before this LSN are in files_, or already durable.
+  std::uint64_t end_lsn_ = 0;
   std::uint64_t attempt_ = 0;  // the writer's attempt number; results of older attempts are ignored
 };
 
@@ -96,8 +97,8 @@ class WalWriter {
   void add_preallocated(Result<PooledFile, IoError> made) { pool_.add_preallocated(std::move(made)); }
   std::size_t recycled_segments() const { return pool_.size(); }
 
-  // While `on`, the writer neither creates nor removes a file, because both wait for the disk. The caller does, with
-  // preallocation() and take_obsolete_files(). A full segment grows until the next file is ready. Requires:
+  // While `on`, the writer neither creates nor removes a file, because both wait for the disk. The caller must do both,
+  // using preallocation() and take_obsolete_files(). A full segment grows until the next file is ready. Requires:
   // WalSettings::first_segment_bytes and recycled_segments_max are not 0.
   void delegate_files(bool on) { pool_.delegate_files(on); }
   // Returns the names of files to remove, on any thread and at any time. Recovery copes with those that are left.
@@ -121,9 +122,10 @@ class WalWriter {
 
   WalSettings settings_;
   SegmentPool pool_;
-  std::optional<PooledFile> first_file_;  // sized by WalSettings::first_segment_bytes; kept until the first append
+  // The file for the first segment, sized by WalSettings::first_segment_bytes and kept until the first append.
+  std::optional<PooledFile> first_file_;
   Rng salts_;
-  std::vector<SegmentFile> live_;  // ordered by number
+  std::vector<SegmentFile> live_;  // the segments that recovery may need, ordered by number
   std::optional<IoError> error_;
 
   SegmentNumber first_number_;  // first segment number of this process
@@ -134,13 +136,14 @@ class WalWriter {
   std::uint64_t offset_ = 0;
   std::uint64_t file_bytes_ = 0;
 
-  std::uint64_t min_start_lsn_;  // data before it was released: no start may be lower
+  // The lowest LSN at which recovery may start, because earlier data was released.
+  std::uint64_t min_start_lsn_;
   std::uint64_t next_lsn_;
   std::uint64_t written_lsn_;  // LSN after the last batch written
   std::uint64_t durable_lsn_;
   std::uint64_t attempt_ = 0;
   bool sync_running_ = false;
-  std::vector<std::shared_ptr<File>> unsynced_files_;  // written since the last begin_sync()
+  std::vector<std::shared_ptr<File>> unsynced_files_;  // the files written since the last begin_sync()
 
   Ring<UnsyncedBatch> unsynced_;
   std::vector<ByteBuffer> free_buffers_;

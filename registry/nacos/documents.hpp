@@ -40,7 +40,8 @@ Name make_name(std::string_view name_space, std::string_view group, std::string_
 Name service_name(std::string_view name_space, std::string_view group, std::string_view name);
 std::string_view namespace_of(std::string_view vhost);
 std::string grouped_name(const Name& service);
-// Converts a page number (from 1) and a page size to a range. Lower numbers count as 1, and a negative size as 0.
+// Converts a page number (from 1) and a page size to a range. Page numbers below 1 count as 1, and a negative size as
+// 0.
 PageRange page_range(std::int64_t number, std::int64_t size);
 
 // Records which spellings of the default namespace ("" and "public") a client has listened with. A change is pushed

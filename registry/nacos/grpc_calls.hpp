@@ -27,7 +27,7 @@ using WriteFields = std::function<Text(const Answer&, ValueCache&)>;
 struct GrpcCall {
   std::string_view response_type;
   Result<Call, Error> call = Call(CheckLogin{});
-  WriteFields write = nullptr;  // null: the response has no extra fields
+  WriteFields write = nullptr;  // formats the response's extra fields; null if it has none
   std::string clusters = {};    // the cluster filter of a subscription
 };
 
@@ -37,7 +37,7 @@ std::optional<GrpcCall> read_grpc_call(std::string_view type, const JsonMap& req
 // These functions return a complete encoded Payload.
 Text success_response(std::string_view type, Text fields);
 Text error_response(std::string_view type, int code, std::string_view why);
-// An error that may not occur on another node is sent as an ErrorResponse, which makes clients retry.
+// Encodes the response for an error. If another node might succeed, it is an ErrorResponse, which makes clients retry.
 Text error_response(std::string_view type, const Error& error);
 // Formats the object's fields as JSON, each preceded by a comma.
 Text fields_of(const JsonMap& object);

@@ -63,7 +63,8 @@ class GrpcSession {
   struct Pending {
     GrpcStreams::StreamId stream = 0;
     std::size_t bytes = 0;  // size of the request
-    GrpcCall call;          // only a subscription keeps its Call
+    // The translated request. Its `call` member is kept only for a subscription.
+    GrpcCall call;
     std::optional<Outcome> outcome = {};
   };
 
@@ -76,7 +77,7 @@ class GrpcSession {
   // Recomputes `waiting_bytes_`.
   void count_waiting();
   void push(std::string_view type, Text fields);
-  // Both return false if there was nothing to send.
+  // Send the next response or push. Both return false if there was nothing to send.
   bool send_response();
   bool send_push();
 
@@ -88,12 +89,13 @@ class GrpcSession {
   std::uint64_t last_request_ = 0;
   std::map<std::uint64_t, Pending> pending_;
   std::deque<std::uint64_t> answered_;                    // the keys of the pending requests that have an outcome
-  std::set<std::pair<Name, std::string>> subscriptions_;  // service and cluster filter
+  std::set<std::pair<Name, std::string>> subscriptions_;  // the client's subscriptions, as (service, cluster filter)
   std::size_t filters_ = 0;                               // number of subscriptions with a cluster filter
   Spellings spellings_;
   std::map<std::pair<Name, std::string>, ListPtr> changed_lists_;  // lists to push, by subscription
   std::set<Name> changed_values_;
-  std::pair<Name, std::string> last_pushed_;  // position of the round-robin over subscriptions
+  // The subscription that was pushed last, after which the round-robin continues.
+  std::pair<Name, std::string> last_pushed_;
   std::uint64_t last_push_ = 0;
   std::size_t waiting_bytes_ = 0;  // this client's share of the unsent lists and values, as of the last tick
   Instant received_at_;

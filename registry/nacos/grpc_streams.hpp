@@ -21,12 +21,13 @@ namespace warren::registry::nacos {
 class GrpcStreams {
  public:
   static constexpr std::uint32_t kStreamsMax = 256;
-  // The gRPC message prefix: a compression flag and the length.
+  // The size of the gRPC message prefix: a compression flag and the length.
   static constexpr std::size_t kPrefixBytes = 5;
   using StreamId = std::int32_t;
   struct Message {
     StreamId stream = 0;
-    std::string bytes;  // including the prefix; charged to the InputShare until release()
+    // The message including its prefix; charged to the InputShare until release().
+    std::string bytes;
 
     std::string_view content() const { return std::string_view(bytes).substr(kPrefixBytes); }
   };

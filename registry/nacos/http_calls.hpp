@@ -20,7 +20,7 @@ struct HttpReply {
   std::string_view content_type = "text/plain;charset=UTF-8";
   std::vector<std::pair<std::string_view, std::string>> headers = {};
   // The next two fields are used by wrap_result().
-  std::optional<ResultCode> code = {};  // nullopt: derived from `status`
+  std::optional<ResultCode> code = {};  // the Nacos result code; if nullopt, it is derived from `status`
   bool needs_wrapping = true;
 };
 using Reshape = void (*)(HttpReply& reply);
@@ -32,7 +32,7 @@ struct NamespaceChange {
   enum class Kind : std::uint8_t { create, update, remove };
 
   Kind kind = Kind::create;
-  std::string vhost;        // empty: the driver generates a name
+  std::string vhost;        // the vhost's name; if empty, the driver generates one
   std::string description;  // the display name, optionally followed by ": " and a description
 };
 
@@ -40,10 +40,10 @@ struct NamespaceChange {
 struct ArchiveImport {
   std::string vhost;
   std::string zip;
-  std::string if_exists;  // abort, skip or overwrite
+  std::string if_exists;  // what to do with an existing value: abort, skip or overwrite
 };
 struct ArchiveExport {
-  Name pattern;  // as in SearchValues, with wildcards
+  Name pattern;  // selects the values to export; '*' matches any string
 };
 
 // A task that requires an administrator, and is carried out by a broker operation instead of the registry.
@@ -65,8 +65,9 @@ struct HttpCall {
 
 struct HttpRoute {
   std::string_view method;
-  std::string_view path;       // relative to /nacos
-  HttpCall (*read)(Form&);     // builds the call, which is valid unless the form has an error; null: use `text`
+  std::string_view path;  // relative to /nacos
+  // Builds the call, which is valid unless the form records an error. If null, the route replies with `text`.
+  HttpCall (*read)(Form&);
   std::string_view text = {};  // a fixed reply that needs no authentication
   bool needs_serving_node = true;
 };
@@ -79,7 +80,7 @@ Result<const HttpRoute*, HttpReply> find_route(std::string_view method, std::str
 // Whether the route belongs to the API v2 or v3, so that its replies must pass through wrap_result().
 bool is_newer_route(const HttpRoute& route);
 HttpReply error_reply(const Error& error);
-// Requires: the form has an error.
+// Returns the reply for the form's first error. Requires: the form has an error.
 HttpReply error_reply(const Form& form);
 
 // ---- shared by the routes of all versions ----
@@ -90,7 +91,8 @@ inline constexpr int kBeatKnown = 10200, kBeatUnknown = 20404;
 Name read_service(Form& form);
 Address read_address(Form& form);
 Name read_value_name(Form& form);
-// `clusters`: the name of the parameter that contains the cluster filter.
+// Reads which instances the client wants listed. `clusters`: the name of the parameter that contains the cluster
+// filter.
 ListFormat read_list_format(Form& form, std::string_view clusters);
 PageRange read_page(Form& form);
 SearchValues read_search(Form& form);
@@ -99,7 +101,7 @@ JsonMap service_json(const InstanceList& list);
 HttpReply unknown_service_reply(const Name& service);
 HttpReply unknown_instance_reply();
 HttpReply json_reply(const JsonValue& value);
-// `total`: the number of items on all pages.
+// Returns a reply with one page of items. `total`: the number of items on all pages.
 HttpReply page_reply(std::size_t total, const PageRange& range, JsonList items);
 
 }  // namespace warren::registry::nacos

@@ -69,7 +69,8 @@ class InputShare {
   std::size_t* pool_ = nullptr;  // the pool from which `charged_` was taken
   std::size_t charged_ = 0;
   std::size_t bytes_ = 0;
-  Instant held_since_ = kNever;  // time of the first is_overdue() call since `charged_` was zero
+  // When is_overdue() first saw the current charge; reset after `charged_` drops to zero.
+  Instant held_since_ = kNever;
   bool has_login_ = false;
 };
 

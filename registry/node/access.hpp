@@ -58,7 +58,7 @@ class Access {
 
   const Settings& settings_;
   std::vector<Secret> keys_;
-  // Both maps are size-limited caches.
+  // Size-limited caches of verified tokens and of users' permissions.
   std::map<std::string, Verified> tokens_;
   std::map<std::pair<VhostId, std::string>, access::UserPermissions> permissions_;
 };

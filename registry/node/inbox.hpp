@@ -24,7 +24,7 @@ class Inbox {
   Input take();
 
  private:
-  std::unordered_map<ClientId, std::list<Input>> by_client_;  // no list is empty
+  std::unordered_map<ClientId, std::list<Input>> by_client_;  // each client's queued inputs; no list is empty
   std::deque<ClientId> turns_;                                // the keys of `by_client_`, in round-robin order
   std::size_t size_ = 0;
 };

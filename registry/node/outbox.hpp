@@ -24,7 +24,7 @@ class Outbox {
   struct Requester {
     ClientId client = 0;
     std::uint64_t request = 0;
-    Answer answer = {};  // sent if the command succeeds
+    Answer answer = {};  // the answer to send if the command succeeds
   };
 
   // Queues the command. Returns false if too many are waiting. `requester`: nullopt for the registry's own commands.
@@ -34,10 +34,11 @@ class Outbox {
 
   // Returns the next batch, and gives it this number; nullopt if a batch is in flight or no command is waiting.
   std::optional<Batch> take_batch(std::uint64_t number);
-  // Call when this node has applied a batch. This and on_completed() ignore the batch numbers of other outboxes.
+  // Records the results of a batch that this node has applied. This function and on_completed() ignore the batch
+  // numbers of other outboxes.
   void on_applied(std::uint64_t number, const std::vector<MaybeError>& results);
-  // Call with the controller's result for a batch: either all reachable nodes have applied it, or `failure` says why
-  // not.
+  // Answers a batch's requests once the controller reports its result: either all reachable nodes have applied the
+  // batch, or `failure` says why not.
   void on_completed(std::uint64_t number, const MaybeError& failure, std::vector<Output>& outputs);
 
  private:
@@ -53,7 +54,8 @@ class Outbox {
   std::size_t sent_checks_ = 0;
   std::uint64_t sent_number_ = 0;  // number of the batch in flight; zero: none
   std::vector<std::optional<Requester>> sent_;
-  std::vector<MaybeError> results_;  // one per entry of `sent_`; empty if the batch arrived in a snapshot
+  // The result of each command in `sent_`; empty if the batch arrived in a snapshot.
+  std::vector<MaybeError> results_;
 };
 
 }  // namespace warren::registry

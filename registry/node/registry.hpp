@@ -57,7 +57,7 @@ class Registry {
   // Gives all instance lists a time later than both `after_ms` and the clock. Clients may hold lists from a state that
   // the cluster has discarded, and would ignore lists with an earlier time.
   void renew_lists(WallMillis after_ms);
-  // Call after a snapshot has replaced the store.
+  // Must be called after a snapshot has replaced the store. `former` is the store as it was before.
   void on_replaced(const RegistryStore& former, const Connection& process);
 
   // Does the work that is due, within one step's budget. Must be called after any of the calls above, and at

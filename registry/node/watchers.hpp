@@ -31,7 +31,8 @@ class Watchers {
   // Marks the name as changed. Repeated changes are coalesced until take_due() reports the name.
   void on_changed(const Name& name);
   void on_all_changed();
-  // Calls push(name, clients) for each changed name whose pause has ended. `push` returns the name's next pause in ms.
+  // Calls push(name, clients) for each changed name that is due. `push` returns how many milliseconds must pass before
+  // that name is due again.
   template <class Push>
   void take_due(Instant now, Push&& push);
   Instant deadline() const { return due_.empty() ? kNever : due_.begin()->first; }
@@ -45,9 +46,10 @@ class Watchers {
   void uncount(const std::string& user);
 
   std::map<Name, Watched> by_name_;
-  std::map<ClientId, std::set<const Name*>> by_client_;  // pointers to the keys of by_name_
-  std::set<std::pair<Instant, Name>> due_;               // changed names, ordered by the end of their pause
-  std::map<std::string, std::size_t> size_by_user_;      // number of watches per user; never zero
+  // The names that each client watches, as pointers to the keys of by_name_.
+  std::map<ClientId, std::set<const Name*>> by_client_;
+  std::set<std::pair<Instant, Name>> due_;           // changed names, ordered by when they are due
+  std::map<std::string, std::size_t> size_by_user_;  // number of watches per user; never zero
   std::size_t size_ = 0;
 };
 

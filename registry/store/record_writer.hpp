@@ -75,7 +75,7 @@ struct RecordWriter {
   Counters counters;
   Limits limits;            // the limits of the batch being applied
   std::uint64_t bytes = 0;  // size of all records except the history
-  // Only vhosts with records; their bytes add up to `bytes`.
+  // The usage of each vhost that has records. Their bytes add up to `bytes`.
   std::map<std::string, VhostUsage, std::less<>> usage_by_vhost;
   bool has_several_vhosts = false;  // whether the catalog contains several vhosts when the batch is applied
   Changes changes;

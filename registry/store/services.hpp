@@ -16,18 +16,20 @@ using Registrant = std::pair<Connection, Address>;
 
 // The registrations of one address.
 struct ListedAddress {
-  std::map<RecordId, std::shared_ptr<const Instance>> registered;  // not empty
+  // The instances registered at this address, by registration id; never empty.
+  std::map<RecordId, std::shared_ptr<const Instance>> registered;
   std::shared_ptr<const Instance> listed;  // the most recently registered instance, with its override applied
 };
 
-// A service's entry exists as long as it contains settings, registrations or overrides.
+// The stored state of one service. It exists as long as it contains settings, registrations or overrides.
 struct Service {
   std::optional<ServiceSettings> settings;
-  std::map<Registrant, RegistrationPtr> registrations;  // either all are persistent, or none is
+  // The service's registrations. Either all are persistent, or none is.
+  std::map<Registrant, RegistrationPtr> registrations;
   std::map<Address, Override> overrides;
   std::map<Address, ListedAddress> addresses;
   std::uint64_t list_bytes = 0;  // approximate JSON size of all registrations
-  mutable ListPtr list;          // cached; null if not built since the last change
+  mutable ListPtr list;          // the cached instance list; null if not built since the last change
 
   bool exists() const { return settings || !registrations.empty(); }
   ServiceKind kind() const;
@@ -78,7 +80,8 @@ class Services {
   void remove(RegistrationPtr registration, RecordWriter& writer);
   void deregister(const RegistrationPtr& registration, RecordWriter& writer);
   void remove_override(const Name& service, const Address& address, RecordWriter& writer);
-  // Must be called after every change of the service.
+  // Marks the service as changed, drops its cached list, and erases it if it is empty. Must be called after every
+  // change of the service.
   void on_changed(const Name& service, RecordWriter& writer);
 
   std::map<Name, Service> services_;
@@ -87,7 +90,7 @@ class Services {
   std::map<RecordId, RegistrationPtr> beating_;
   std::map<RecordId, RegistrationPtr> persistent_;
   std::set<Name> overridden_;
-  std::uint64_t instance_count_ = 0;  // total over all registrations
+  std::uint64_t instance_count_ = 0;  // the number of instances in all registrations
 };
 
 }  // namespace warren::registry

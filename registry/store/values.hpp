@@ -39,7 +39,7 @@ class Values {
 
  private:
   struct VhostHistory {
-    std::set<RecordId> entries;  // not empty
+    std::set<RecordId> entries;  // the ids of the vhost's history entries; never empty
     std::uint64_t bytes = 0;
   };
 

@@ -27,8 +27,8 @@ class AdminGateway {
   AdminGateway(NodeAdmin& admin, std::string node, LoginBackends& backends, LoginCookies cookies,
                boost::asio::io_context& context);
 
-  // Runs a request, forwarding it if it names another node. Calls `answer` once, on the NodeAdmin's thread. `author`:
-  // for the audit log (change_log.hpp).
+  // Runs a request, forwarding it if it names another node. Calls `answer` once, on the NodeAdmin's thread. `author`
+  // names the sender in the audit log (change_log.hpp).
   void on_request(const manage::OperationRequest& request, std::string_view author, ResultHandler answer);
   // Return the handlers for HttpSite::on_login and HttpSite::on_request, which are callable from any thread.
   HttpRequestHandler http_login_handler() { return on_own_thread(&AdminGateway::log_in); }
@@ -63,7 +63,7 @@ class AdminGateway {
   // Sends the user's pending permission questions to the backend, and then calls `again`. Returns false if there are
   // none.
   bool ask_for_user(const manage::RequestUserPtr& user, std::function<void()> again);
-  // Calls `done` with the final reply, on this thread.
+  // Sends a request to an authentication backend, and calls `done` with the final reply on this thread.
   void ask_backend(access::BackendRequest request, std::function<void(const access::BackendReply&)> done);
   void run_authorized(const ApiRequestPtr& request, const HttpResultHandler& answer);
   void run_http(const HttpCaller& caller, const ApiRequestPtr& request, const HttpResultHandler& answer);
@@ -84,7 +84,7 @@ class AdminGateway {
     std::set<std::string> unanswered = {};  // nodes whose rows are missing so far
   };
   using PartHandler = std::function<void(Result<std::string, manage::AdminError> part, bool is_last)>;
-  // Runs steps until there is enough text for a part. Other work of the thread comes between the steps.
+  // Generates the next part of a long response, in steps between which the thread does other work.
   void produce_part(const std::shared_ptr<LongText>& text, manage::Rows rows, PartHandler on_part);
   // Returns a reader for the text. The reader is callable from any thread.
   TextReader reader_of(std::shared_ptr<LongText> text);
@@ -99,8 +99,9 @@ class AdminGateway {
   PendingLogouts logouts_;
   RequestId last_id_ = 0;
   bool has_had_changes_ = false;
-  std::map<RequestId, PendingRequest> pending_;  // id order is also deadline order
-  boost::asio::steady_timer timer_;              // expires at the first deadline
+  // The unanswered requests. Their id order is also their deadline order.
+  std::map<RequestId, PendingRequest> pending_;
+  boost::asio::steady_timer timer_;  // expires at the first deadline
 };
 
 }  // namespace warren::server

@@ -19,8 +19,9 @@ inline constexpr std::string_view kFileAuthor = "load_definitions";
 
 struct Change {
   std::string operation;
-  std::string object;             // such as "queue 'q', vhost '/'"; contains only arguments that cannot be secret
-  std::string author;             // from author_of(), or one of the constants above
+  // What was changed, such as "queue 'q', vhost '/'". Contains only arguments that cannot be secret.
+  std::string object;
+  std::string author;             // who made the change: from author_of(), or a constant such as kToolAuthor
   bool is_always_logged = false;  // logged even if the request changes nothing
 };
 

@@ -14,7 +14,7 @@
 
 namespace warren::server {
 
-// Lives until its socket closes and no request is pending.
+// A connection to the control socket. It lives until its socket closes and no request is pending.
 class ControlConnection : public std::enable_shared_from_this<ControlConnection> {
  public:
   ControlConnection(boost::asio::local::stream_protocol::socket socket, RequestHandler on_request,
@@ -38,8 +38,8 @@ class ControlConnection : public std::enable_shared_from_this<ControlConnection>
   boost::asio::steady_timer idle_timer_;
   RequestHandler on_request_;
   std::shared_ptr<std::size_t> client_count_;
-  std::string input_;   // received, not yet parsed
-  std::string output_;  // being sent
+  std::string input_;   // bytes that were received but not yet parsed
+  std::string output_;  // the line that is being sent
 };
 
 }  // namespace warren::server

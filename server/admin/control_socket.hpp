@@ -13,7 +13,7 @@
 
 namespace warren::server {
 
-// Callable from any thread. Only the first call has an effect.
+// Receives the result of a request. Callable from any thread. Only the first call has an effect.
 using ResultHandler = std::function<void(manage::AdminResult)>;
 using RequestHandler = std::function<void(manage::OperationRequest, ResultHandler)>;
 
@@ -47,9 +47,9 @@ class ControlSocket {
   boost::asio::steady_timer retry_timer_;
   std::shared_ptr<std::size_t> client_count_;
   std::shared_ptr<bool> alive_;  // false after destruction: late handlers must not touch this object
-  std::string path_;             // empty while the socket is not open
+  std::string path_;             // the socket's path; empty while it is not open
   bool keep_pid_file_ = false;
-  std::string pid_path_;  // empty if the socket was never opened
+  std::string pid_path_;  // the pid file's path; empty if the socket was never opened
 };
 
 }  // namespace warren::server

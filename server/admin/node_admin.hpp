@@ -35,31 +35,34 @@ namespace warren::server {
 
 // Callbacks into the process, invoked on the NodeAdmin's thread.
 struct ProcessControl {
-  std::function<void()> stop;                             // like SIGTERM
+  std::function<void()> stop;                             // stops the process, as SIGTERM does
   std::function<void()> restart;                          // restarts with the identity that is now on disk
   std::function<void(std::string why)> stop_with_error;   // ends the process with this error
   std::function<manage::ProcessStatus()> process_status;  // the process's part of the status
-  std::function<std::uint32_t()> sync_latency_us;         // see cluster::DiskStatus
+  std::function<std::uint32_t()> sync_latency_us;         // the median duration of recent small WAL fsyncs
   std::function<manage::ProcessFindings()> findings;      // reads the configuration files
   std::function<Result<Done, std::string>(const manage::SetSetting&)> apply_setting;
   std::function<manage::SecretStatus()> secret_status;  // reads the file of the cluster secret
   std::function<manage::NodeReply()> reload_secrets;
-  std::function<bool()> is_untouched;  // see cluster::MembershipView
+  // Whether this process founded its cluster, and no client or operator has used that cluster yet.
+  std::function<bool()> is_untouched;
   // Runs the writes of the identity file on another thread, in their order. A stop waits for them.
   std::function<void(std::function<void()>)> post_identity_write;
   // Both callbacks call `answer` later, on the NodeAdmin's thread.
   std::function<void(manage::ProcessCommand, std::function<void(manage::NodeReply)> answer)> run;
   std::function<void(manage::WriteBackup, std::function<void(manage::NodeReply)> answer)> write_backup;
-  std::function<bool(std::uint64_t rpc_id, const std::string& request)> on_backup_rpc;  // returns false for other RPCs
+  // Handles a backup RPC from another node. Returns false for other RPCs.
+  std::function<bool(std::uint64_t rpc_id, const std::string& request)> on_backup_rpc;
 };
 
-// Drives cluster/membership. Runs on the thread of the first shard, where it also calls its handlers. Requires: the
-// constructor's references outlive it.
+// Runs operators' node commands, and drives the state machines in cluster/membership. Runs on the thread of the first
+// shard, where it also calls its handlers. Requires: the constructor's references outlive it.
 class NodeAdmin {
  public:
   using ReplyHandler = std::function<void(manage::NodeReply)>;
   using RowsHandler = std::function<void(manage::Rows)>;
-  // `unanswered`: the names of nodes that may run but are unreachable, or did not answer in time.
+  // Receives the rows of all nodes. `unanswered`: the names of nodes that may run but are unreachable, or did not
+  // answer in time.
   using ClusterRowsHandler = std::function<void(manage::Rows, std::vector<std::string> unanswered)>;
 
   NodeAdmin(const Settings& settings, std::string run_dir, const cluster::NodeIdentity& identity,
@@ -108,8 +111,8 @@ class NodeAdmin {
   };
   // The sender of a command.
   struct Requester {
-    access::PrincipalPtr user;  // the author of its proposals; not null
-    ReplyHandler answer;        // null once the request is answered
+    access::PrincipalPtr user;  // the user named as author of the command's proposals; not null
+    ReplyHandler answer;        // receives the reply; null once the request is answered
     bool is_broker = false;     // the broker itself is the sender, so its proposals name no user
   };
 
@@ -157,7 +160,8 @@ class NodeAdmin {
   struct Import {
     manage::ImportRun run;
     Requester from;
-    std::deque<registry::Call> registry_calls;  // run after the commands, which may create their vhosts
+    // The imported registry calls. They run after the catalog commands, which may create their vhosts.
+    std::deque<registry::Call> registry_calls;
     bool returns_counts = false;
     std::size_t calls_in_turn = 0;  // calls of continue_import() since this thread last did other work
   };
@@ -205,15 +209,17 @@ class NodeAdmin {
   std::map<std::uint64_t, Requester> pending_replies_;
   std::map<std::uint64_t, PendingListing> pending_listings_;
   cluster::MembershipOperations operations_;
-  std::optional<cluster::ForcedBoot> forced_boot_;  // nullopt if not requested, or finished
+  std::optional<cluster::ForcedBoot> forced_boot_;  // the running force_boot; nullopt if there is none
   cluster::MembershipCheck membership_check_;
   DnsSeeds dns_seeds_;
   cluster::FormationService formation_service_;
   boost::asio::steady_timer check_timer_;
-  Instant refused_since_ = kNever;  // since when a peer that knows another process of this node has refused it
+  // When a peer began to refuse this process, because it knows another process of the same node.
+  Instant refused_since_ = kNever;
   struct {
     bool has_logged_wait = false;
-    bool is_forced = false;  // forced by an operator: the backup's replicas count, so the node keeps its roles
+    // An operator forced the restore, so the backup's replicas count and the node keeps its roles.
+    bool is_forced = false;
   } restore_;
   std::uint64_t conversion_ = 0;  // the force_boot request that turns this ram node into a disc node, or 0
 };

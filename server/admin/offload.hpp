@@ -22,7 +22,8 @@ using ExceptionHandler = std::function<void(std::string_view description)>;
 void offload(const boost::asio::any_io_executor& executor, std::function<void()> compute, std::function<void()> then,
              ExceptionHandler on_exception);
 
-// Calls then(compute()) or on_exception(): as offload() does if `takes_long`, otherwise at once.
+// Calls then(compute()), or on_exception() if compute() throws. If `takes_long`, compute() runs on another thread as in
+// offload(); otherwise everything runs at once.
 template <class Compute, class Then>
 void offload_if(bool takes_long, const boost::asio::any_io_executor& executor, Compute compute, Then then,
                 ExceptionHandler on_exception) {

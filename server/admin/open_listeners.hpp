@@ -16,8 +16,8 @@ struct Settings;
 // Formats an address as a listener's interface: an IPv6 address gets brackets.
 std::string interface_of(const std::string& address);
 
-// `registry` is null if the registry is disabled. Callable from any thread. Requires: the cluster port is open, and all
-// sites have been added to the HTTP server.
+// Returns the node's open listeners. `registry` is null if the registry is disabled. Callable from any thread.
+// Requires: the cluster port is open, and all sites have been added to the HTTP server.
 std::vector<cluster::ListenerInfo> open_listeners(const Settings& settings, const AmqpListeners& amqp,
                                                   const HttpServer& http, const RegistryServer* registry);
 

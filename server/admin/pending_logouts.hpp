@@ -13,15 +13,15 @@ namespace warren::server {
 
 class NodeAdmin;
 
-// This node rejects the cookies of these logins at once. It keeps proposing each logout until the catalog records it,
-// so that the other nodes reject them too. A user has at most one login per second, and each entry is kept only until
-// the login would expire. Runs on the NodeAdmin's thread.
+// Tracks uncommitted logouts. This node rejects their cookies at once, and keeps proposing each logout until the
+// catalog records it, so that the other nodes reject them too. A user has at most one login per second, and each entry
+// is kept only until the login would expire. Runs on the NodeAdmin's thread.
 class PendingLogouts {
  public:
   // Requires: the arguments outlive this object.
   PendingLogouts(NodeAdmin& admin, boost::asio::io_context& context) : admin_(admin), timer_(context) {}
 
-  // Records a logout. `end_s` identifies the login; see LoginCookies::Content.
+  // Records a logout. `end_s` is the login's expiry time, which identifies the login.
   void add(std::string user, WallSeconds end_s);
   bool contains(const std::string& user, WallSeconds end_s) const { return logins_.contains({user, end_s}); }
 

@@ -14,7 +14,8 @@ class AmqpListeners;
 class LogWriter;
 class ShardThread;
 
-// Lives on the thread of the listeners. Requires: the constructor's references outlive it.
+// Runs commands that concern only this process, on the listeners' thread. Requires: the constructor's references
+// outlive it.
 class ProcessCommands {
  public:
   ProcessCommands(const Settings& settings, LogWriter& log, AmqpListeners& listeners,
@@ -41,10 +42,11 @@ class ProcessCommands {
   LogWriter& log_;
   AmqpListeners& listeners_;
   const std::vector<std::unique_ptr<ShardThread>>& threads_;
-  std::int64_t consumer_timeout_ms_;  // the value that the shards use
+  std::int64_t consumer_timeout_ms_;  // the consumer timeout that the shards currently use
 };
 
-// Returns the end of a log file, as ReadLog describes it.
+// Returns the log lines that `wanted` selects, as a map with the lines ("message") and the position after them
+// ("offset").
 Result<JsonMap, std::string> read_log(const std::string& path, const manage::ReadLog& wanted);
 
 }  // namespace warren::server

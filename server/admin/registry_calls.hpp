@@ -13,7 +13,8 @@
 
 namespace warren::server {
 
-// Runs on the thread of the first shard, where it also calls its handlers.
+// Makes registry calls for administrative requests. Runs on the thread of the first shard, where it also calls its
+// handlers.
 class RegistryCalls {
  public:
   // `submit` passes the request on to the registry in a later turn of the thread.

@@ -14,7 +14,7 @@
 
 namespace warren::server {
 
-// Runs on the PeerNetwork's thread. Requires: the PeerNetwork outlives it.
+// Exchanges operator requests with other nodes, on the PeerNetwork's thread. Requires: the PeerNetwork outlives it.
 class RequestForwarder {
  public:
   using RunHandler = std::function<void(const manage::OperationRequest&, ResultHandler)>;
@@ -26,9 +26,10 @@ class RequestForwarder {
   void set_run(RunHandler run) { run_ = std::move(run); }
   // Called when the node is about to restart. Later requests get the same error as on a starting node.
   void on_restart() { is_restarting_ = true; }
-  // Calls `answer` once. Requests and results are limited to kRpcBytesMax, and a result must arrive within two minutes.
+  // Sends the request to the node at `to`, and calls `answer` once. Requests and results are limited to kRpcBytesMax,
+  // and a result must arrive within two minutes.
   void forward(const manage::OperationRequest& request, const cluster::SeedAddress& to, ResultHandler answer);
-  // Returns false if the RPC is not an operator request.
+  // Runs a request that another node has forwarded. Returns false if the RPC is not an operator request.
   bool on_rpc(std::uint64_t rpc_id, const std::string& bytes);
 
  private:

@@ -17,11 +17,11 @@
 
 namespace warren::server {
 
-// Runs on its own thread, because the node's thread is busy. SIGTERM, SIGINT and `stop` end the process at once, which
-// is safe: the data on disk is consistent at any time.
+// Serves the control socket during startup. Runs on its own thread, because the node's thread is busy. SIGTERM, SIGINT
+// and `stop` end the process at once, which is safe: the data on disk is consistent at any time.
 class StartupSocket {
  public:
-  // If a node of the same name is running, that node keeps its socket.
+  // Opens the control socket. If a node of the same name is running, that node keeps its socket.
   StartupSocket(const Settings& settings, std::string run_dir);
   ~StartupSocket();
 

@@ -11,7 +11,7 @@
 
 namespace warren::server {
 
-// Runs on the authentication thread.
+// Sends requests to one external backend. Runs on the authentication thread.
 class BackendDriver {
  public:
   using ReplyHandler = std::function<void(access::BackendReply)>;

@@ -11,7 +11,8 @@
 
 namespace warren::server {
 
-// Reads its files again from time to time, so that renewed certificates need no restart. Thread-safe.
+// Creates TLS sessions for a backend. Rereads the certificate files periodically, so that renewed certificates need no
+// restart. Thread-safe.
 class BackendTls {
  public:
   // `section`: the common prefix of the setting names. Throws std::runtime_error if a file cannot be used.
@@ -25,7 +26,7 @@ class BackendTls {
   const BackendTlsSettings settings_;
   const std::string section_;
   std::mutex mutex_;
-  std::shared_ptr<const TlsContext> context_;  // not null
+  std::shared_ptr<const TlsContext> context_;  // built from the certificate files; never null
   Instant read_at_;
 };
 

@@ -13,7 +13,8 @@
 
 namespace warren::server {
 
-// No call blocks beyond the deadline, or once `stop` is signalled. After the first failure, every call fails.
+// A blocking TCP connection. No call blocks beyond the deadline, or once `stop` is signalled. After the first failure,
+// every call fails.
 class BlockingStream {
  public:
   // `stop`: a descriptor that becomes readable when all calls must end. Requires: it outlives this.
@@ -25,10 +26,11 @@ class BlockingStream {
   // Sets the deadline and the input limit for all following calls together.
   void set_limits(Instant deadline, std::size_t input_bytes_max);
 
-  // Call once, before any other I/O. On failure, this and the following functions return false or nullopt.
+  // Connects to the host. Call it once, before any other I/O. On failure, this and the following functions return false
+  // or nullopt.
   bool connect(const std::string& host, std::uint16_t port);
   bool start_tls(BackendTls& tls, const std::string& host);
-  // Both transfer at least one byte.
+  // Read or write at least one byte, and return how many; nullopt on failure.
   std::optional<std::size_t> read(std::span<char> to);
   std::optional<std::size_t> write(std::string_view bytes);
 
@@ -49,7 +51,7 @@ class BlockingStream {
 
   const int stop_;
   int socket_ = -1;
-  std::unique_ptr<TlsSession> tls_;  // null for plain text
+  std::unique_ptr<TlsSession> tls_;  // the TLS session; null for plain text
   Instant deadline_ = 0;
   std::size_t input_bytes_left_ = 0;
   std::string failure_;

@@ -11,15 +11,17 @@
 
 namespace warren::server {
 
-// Keeps using the last metadata while the provider is down. Requires: the HTTP client outlives it.
+// Caches an OpenID provider's metadata, and keeps using it while the provider is down. Requires: the HTTP client
+// outlives it.
 class Discovery {
  public:
   using Found = Result<auth::ProviderMetadata, std::string>;
 
-  // Requires: auth::is_http_url().
+  // Requires: `url` satisfies auth::is_http_url().
   Discovery(HttpClient& client, std::string url) : client_(client), url_(std::move(url)) {}
 
-  // Calls `done` once: at once if the metadata is recent, and otherwise after a download, which all callers share.
+  // Passes the metadata to `done`, exactly once: immediately if the metadata is recent, and otherwise after a download,
+  // which all callers share.
   void get(std::function<void(const Found&)> done);
 
  private:
@@ -29,7 +31,7 @@ class Discovery {
   const std::string url_;
   std::optional<auth::ProviderMetadata> metadata_;
   Instant downloaded_at_ = 0;
-  std::vector<std::function<void(const Found&)>> waiting_;  // not empty during a download
+  std::vector<std::function<void(const Found&)>> waiting_;  // the callbacks that wait for the running download
 };
 
 // Returns the body of a response with status 200, or an error that says why there is none.

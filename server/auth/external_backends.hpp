@@ -19,8 +19,8 @@
 
 namespace warren::server {
 
-// Public functions are callable from any thread. Handlers run on the authentication thread, unless this object is
-// destroyed first.
+// Queries the external backends on the authentication thread. Public functions are callable from any thread. Handlers
+// run on the authentication thread, unless this object is destroyed first.
 class ExternalBackends {
  public:
   // Sends nothing before start(), so the backends need not be up. Throws std::runtime_error if a file or a library
@@ -29,9 +29,9 @@ class ExternalBackends {
   ~ExternalBackends();
 
   void start();
-  // Requires: the rules include the request's backend.
+  // Queues a request for its backend; `asker` receives the reply. Requires: the rules include the request's backend.
   void ask(access::BackendRequest request, auth::Asker asker);
-  // Requires: single sign-on is enabled.
+  // Runs one step of a single sign-on. Requires: single sign-on is enabled.
   void sign_on(SignOnRequest request, SignOnHandler done);
   std::vector<manage::BackendStatus> status() const;
 
@@ -44,7 +44,8 @@ class ExternalBackends {
     auth::BackendQueue queue;
     boost::asio::steady_timer timer;
     Instant timer_at = kNever;
-    manage::BackendStatus status;  // changed only by the authentication thread, under the mutex
+    // The backend's reported status. Only the authentication thread changes it, under mutex_.
+    manage::BackendStatus status;
     // The request that caused status.last_error: its resource (nullopt for authentication), and when it failed.
     std::optional<access::Resource> failed_resource;
     Instant failed_at = 0;
@@ -54,7 +55,7 @@ class ExternalBackends {
   void add_slot(access::Backend backend, std::unique_ptr<BackendDriver> driver);
   BackendSlot& slot_of(access::Backend backend) { return *slots_[static_cast<std::size_t>(backend)]; }
   void route(access::BackendRequest request, auth::Asker asker);
-  // Starts jobs, and sets the timer.
+  // Starts the backend's queued jobs that may run now, and sets its timer.
   void advance(BackendSlot& slot);
   void on_job_done(BackendSlot& slot, auth::BackendQueue::Job& job, access::BackendReply reply, Instant started);
   void count(BackendSlot& slot, const access::BackendReply& reply, Instant time_ms);
@@ -66,11 +67,13 @@ class ExternalBackends {
   const LoginSettings settings_;
   boost::asio::io_context context_{1};
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_{context_.get_executor()};
-  const Secret request_key_;  // see auth::key_of()
+  const Secret request_key_;  // the random HMAC key with which auth::key_of() hashes requests
   auth::AnswerCache cache_;
-  std::optional<HttpClient> provider_client_;  // nullopt unless OAuth 2 tokens are accepted
+  // The HTTP client for the OAuth 2 provider; nullopt unless tokens are accepted.
+  std::optional<HttpClient> provider_client_;
   std::optional<SignOn> sign_on_;
-  std::array<std::optional<BackendSlot>, access::kBackends> slots_;  // nullopt for backends that are not in use
+  // The state of each backend; nullopt for backends that are not in use.
+  std::array<std::optional<BackendSlot>, access::kBackends> slots_;
   mutable std::mutex mutex_;
   std::thread thread_;
 };

@@ -18,12 +18,12 @@ namespace warren::server {
 
 class HttpStream;
 
-// Keeps connections for later requests. Follows no redirects, and uses no proxy. Lives on the context's thread.
-// Requires: the context outlives it, and its loop has ended before this is destroyed.
+// An HTTP client that keeps connections open for later requests. Follows no redirects, and uses no proxy. Lives on the
+// context's thread. Requires: the context outlives it, and its loop has ended before this is destroyed.
 class HttpClient {
  public:
   struct Limits {
-    Instant timeout_ms = kBackendTimeout_ms;  // for a whole request
+    Instant timeout_ms = kBackendTimeout_ms;  // the time limit for a whole request
     Instant connection_timeout_ms = kBackendTimeout_ms;
     std::size_t body_bytes = 0;  // the maximum size of a response body
   };
@@ -31,11 +31,12 @@ class HttpClient {
     unsigned status = 0;
     std::string body;
   };
-  // The error says why there is no response. It contains neither the URL's query nor its credentials.
+  // Receives the response, or an error that says why there is none. The error contains neither the URL's query nor its
+  // credentials.
   using ResponseHandler = std::function<void(Result<Response, std::string>)>;
   static constexpr std::size_t kIdleConnectionsMax = 64;
 
-  // `tls_section`: see BackendTls, which may throw.
+  // `tls_section`: the common prefix of the TLS setting names. Throws std::runtime_error if a TLS file cannot be used.
   HttpClient(boost::asio::io_context& context, Limits limits, BackendTlsSettings tls, std::string tls_section);
   ~HttpClient();
 
@@ -59,7 +60,7 @@ class HttpClient {
   boost::asio::io_context& context_;
   const Limits limits_;
   BackendTls tls_;
-  std::deque<IdleConnection> idle_;  // the oldest first
+  std::deque<IdleConnection> idle_;  // the connections kept for reuse, oldest first
   std::set<std::shared_ptr<Exchange>> running_;
 };
 

@@ -18,14 +18,16 @@ namespace warren::server {
 // empty string on success.
 std::string load_ldap_library();
 
-// All calls block. Requires: the library is loaded, and the constructor's references outlive this object.
+// A connection to an LDAP server, on which all calls block. Requires: the library is loaded, and the constructor's
+// references outlive this object.
 class LdapConnection final : public auth::Directory {
  public:
-  // Connects on first use. `stop`: as for BlockingStream.
+  // Connects on first use. `stop`: a descriptor that becomes readable when all calls must end.
   LdapConnection(std::string host, const LdapSettings& settings, BackendTls& tls, int stop);
   ~LdapConnection() override;
 
-  // Call it before each request. Requires: the trace exists until the request ends.
+  // Sets the deadline and the trace of the next request. Call it before each request. Requires: the trace exists until
+  // the request ends.
   void begin_request(Instant deadline, auth::Trace& trace);
   // Whether this connection has become unusable, although a new one may succeed.
   bool is_broken() const { return is_broken_; }
@@ -43,7 +45,7 @@ class LdapConnection final : public auth::Directory {
   const LdapSettings& settings_;
   BackendTls& tls_;
   BlockingStream stream_;
-  ::ldap* session_ = nullptr;  // null while not connected
+  ::ldap* session_ = nullptr;  // OpenLDAP's connection handle; null while not connected
   auth::Trace* trace_ = nullptr;
   // The current bind's identity, if repeating that bind may be skipped.
   std::optional<std::pair<std::string, Secret>> kept_bind_;

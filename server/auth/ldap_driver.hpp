@@ -11,7 +11,8 @@
 
 namespace warren::server {
 
-// Starts another thread when all are busy. Requires: the constructor's references outlive it.
+// Runs LDAP requests on a pool of threads, which grows when all threads are busy. Requires: the constructor's
+// references outlive it.
 class LdapDriver final : public BackendDriver {
  public:
   // Throws std::runtime_error if the library or a file cannot be used.
@@ -30,11 +31,12 @@ class LdapDriver final : public BackendDriver {
   boost::asio::io_context& context_;
   const LdapSettings& settings_;
   BackendTls tls_;
-  int stop_ = -1;  // an eventfd; see BlockingStream
+  int stop_ = -1;  // an eventfd that interrupts the workers' blocking calls when it is signaled
   // The server that new connections try first: the one after the last to fail.
   std::atomic<std::size_t> first_server_ = 0;
   std::vector<std::unique_ptr<Worker>> workers_;
-  std::vector<Worker*> idle_;  // the last element worked most recently, so its connection is still open
+  // The idle workers. The last one worked most recently, so its connection is still open.
+  std::vector<Worker*> idle_;
 };
 
 }  // namespace warren::server

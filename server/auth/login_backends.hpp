@@ -15,8 +15,8 @@ namespace warren::server {
 class ExternalBackends;
 struct Settings;
 
-// Thread-safe. Handlers are called on any thread, unless this object is destroyed first. A node without external
-// backends has no thread for them.
+// The node's authentication backends. Thread-safe. Handlers are called on any thread, unless this object is destroyed
+// first. A node without external backends has no thread for them.
 class LoginBackends {
  public:
   // Throws std::runtime_error with a message for the operator if a file or a library cannot be used.
@@ -26,15 +26,15 @@ class LoginBackends {
   // Starts processing requests; earlier ones wait until then. Call it once.
   void start();
 
-  // Requires: the settings include the request's backend.
+  // Queues a request for its backend; `asker` receives the reply. Requires: the settings include the request's backend.
   void ask(access::BackendRequest request, auth::Asker asker);
-  // For HttpSite::on_sign_on.
+  // Runs one step of the management UI's single sign-on. This is the handler for HttpSite::on_sign_on.
   void sign_on(SignOnRequest request, SignOnHandler done);
   PasswordHasher& passwords() { return passwords_; }
 
   // Fills in the status counters for the backends and for slow password hashes.
   void describe(manage::ProcessStatus& status) const;
-  // Settings that allow more than the operator is likely to want, for doctor.
+  // Returns the settings that allow more than the operator is likely to want, which `doctor` reports.
   const manage::LoginRisks& risks() const { return risks_; }
 
  private:
@@ -42,7 +42,7 @@ class LoginBackends {
   const bool has_password_form_;
   const manage::LoginRisks risks_;
   PasswordHasher passwords_;
-  std::unique_ptr<ExternalBackends> external_;  // null if there are no external backends
+  std::unique_ptr<ExternalBackends> external_;  // the external backends; null if none is configured
 };
 
 }  // namespace warren::server

@@ -22,8 +22,9 @@ std::string* fast_hash_in(broker::Command& command);
 // Returns a slow hash with a random salt. This is expensive. Requires: is_fast_hash().
 std::string new_slow_hash(const std::string& fast_hash);
 
-// Serves the sources of work round-robin. When too much work is pending, the source with the most loses its newest job.
-// A password that has matched is cached as a fast hash, so later checks against the same slow hash are cheap.
+// Computes slow password hashes, serving the job sources (client address and user) round-robin. When too many jobs are
+// pending, the source with the most jobs loses its newest one. A password that has matched is cached as a fast hash, so
+// later checks against the same slow hash are cheap.
 //
 // Thread-safe. Each handler is called once, on any thread, unless this object is destroyed first. It receives nullopt
 // if its job was dropped. The thread starts with the first job.
@@ -41,13 +42,13 @@ class PasswordHasher {
   using CheckHandler = std::function<void(std::optional<bool> matches)>;
 
   PasswordHasher() = default;
-  // Waits for the hash in progress only.
+  // Waits for the hash that is being computed, but not for queued jobs.
   ~PasswordHasher();
   PasswordHasher(const PasswordHasher&) = delete;
   PasswordHasher& operator=(const PasswordHasher&) = delete;
 
   void check(Check check, CheckHandler done);
-  // Computes new_slow_hash().
+  // Computes new_slow_hash() on the hasher's thread, and passes the result to `done`; nullopt if the job was dropped.
   void make_slow(std::string fast_hash, std::function<void(std::optional<std::string>)> done);
 
   struct Counts {
@@ -68,7 +69,8 @@ class PasswordHasher {
   mutable std::mutex mutex_;
   std::condition_variable wake_;
   FairQueue<Job> jobs_{kPendingMax};
-  std::map<std::string, std::string> remembered_;  // fast hashes by slow hash
+  // Maps each slow hash to a fast hash of the password that matched it.
+  std::map<std::string, std::string> remembered_;
   std::uint64_t dropped_ = 0;
   bool is_stopping_ = false;
   std::thread thread_;

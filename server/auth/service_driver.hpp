@@ -6,10 +6,10 @@
 
 namespace warren::server {
 
-// Requires: the constructor's references outlive it.
+// Sends requests to an HTTP authentication service. Requires: the constructor's references outlive it.
 class ServiceDriver final : public BackendDriver {
  public:
-  // Throws like BackendTls.
+  // Throws std::runtime_error if a TLS file cannot be used.
   ServiceDriver(boost::asio::io_context& context, const HttpServiceSettings& settings);
 
   auth::BackendQueue::Limits queue_limits() const override {

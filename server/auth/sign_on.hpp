@@ -14,7 +14,7 @@
 
 namespace warren::server {
 
-// Runs on the authentication thread. Requires: the constructor's references outlive it.
+// Runs the steps of a single sign-on, on the authentication thread. Requires: the constructor's references outlive it.
 class SignOn {
  public:
   // Limits the concurrent steps, because unauthenticated clients can start them.
@@ -24,7 +24,7 @@ class SignOn {
   SignOn(const LoginSettings& settings, HttpClient& client)
       : settings_(settings), client_(client), discovery_(client, settings.sign_on.metadata_url) {}
 
-  // Calls `done` once. Requires: the step is `start` or `token`.
+  // Runs one step of a sign-on, and calls `done` once. Requires: the step is `start` or `token`.
   void run(const SignOnRequest& request, SignOnHandler done);
 
  private:

@@ -13,8 +13,8 @@
 
 namespace warren::server {
 
-// A token signed with a known key is verified without the provider. One with an unknown key waits for the next download
-// of the keys. Requires: the constructor's references outlive it.
+// Verifies OAuth 2 tokens. A token signed with a known key is verified without contacting the provider. A token with an
+// unknown key waits for the next download of the keys. Requires: the constructor's references outlive it.
 class TokenDriver final : public BackendDriver {
  public:
   // The minimum time between downloads, so that tokens with unknown keys cannot flood the provider.
@@ -50,11 +50,12 @@ class TokenDriver final : public BackendDriver {
   const OauthSettings& settings_;
   HttpClient& client_;
   const std::function<void(const std::string&)> on_download_;
-  std::optional<Discovery> discovery_;  // nullopt if the settings name the keys or their URL
-  auth::SigningKeys own_keys_;          // the keys from the settings
-  auth::SigningKeys provider_keys_;     // the keys from the last successful download
-  std::vector<std::string> issuers_;    // the accepted issuers; empty accepts any
-  boost::asio::steady_timer timer_;     // starts the next download
+  // Fetches the provider's metadata; nullopt if the settings name the keys or their URL.
+  std::optional<Discovery> discovery_;
+  auth::SigningKeys own_keys_;        // the keys from the settings
+  auth::SigningKeys provider_keys_;   // the keys from the last successful download
+  std::vector<std::string> issuers_;  // the accepted issuers; empty accepts any
+  boost::asio::steady_timer timer_;   // starts the next download
   bool is_downloading_ = false;
   Instant download_began_at_ = -kBetweenDownloads_ms;  // the start of the latest download, which may still be running
   std::string download_error_;                         // the error of the last finished download

@@ -7,9 +7,9 @@
 
 namespace warren::server {
 
-// Reads backup.directory, so it may block. Returns no rows if that setting is empty. The sort keys order the rows by
-// node, and then from the newest to the oldest. A last row in the state "unusable" reports a directory that cannot be
-// read or written.
+// Returns a row for each backup in backup.directory, and may block on the disk. Returns no rows if that setting is
+// empty. The sort keys order the rows by node, and then from the newest to the oldest. A last row in the state
+// "unusable" reports a directory that cannot be read or written.
 manage::Rows backup_rows(const Settings& settings, WallSeconds now_s);
 
 }  // namespace warren::server

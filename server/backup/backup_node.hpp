@@ -21,7 +21,7 @@ namespace warren::server {
 
 class ShardThread;
 
-// Requires: the referenced objects outlive the threads of the backups.
+// The parts of a running node that a backup uses. Requires: the referenced objects outlive the threads of the backups.
 struct BackupNode {
   using Clock = std::chrono::steady_clock;
 
@@ -30,7 +30,7 @@ struct BackupNode {
   std::string name;
   persist::Directory& wal_directory;
   persist::FileStore& store;
-  DiskThread& store_thread;  // commits to the store
+  DiskThread& store_thread;  // the thread that commits to the store
   const std::vector<std::unique_ptr<ShardThread>>& shards;
   std::atomic<bool> is_cancelled = false;  // the node is stopping, so other threads may never answer
   std::atomic<bool> is_store_held = false;
@@ -56,7 +56,8 @@ struct CapturedDefinitions {
   std::vector<broker::DefinitionWrite> registry;
 };
 
-// Blocks until the first shard has read them. Returns nullopt if it does not respond.
+// Returns the current definitions and registry, blocking until the first shard has read them. Returns nullopt if that
+// shard does not respond.
 std::optional<CapturedDefinitions> capture_definitions(const BackupNode& node);
 
 // Runs `work` on the context's thread. `work` must own what it uses, because the caller may stop waiting first.

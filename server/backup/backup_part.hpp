@@ -15,7 +15,8 @@
 
 namespace warren::server {
 
-// All functions block. Destroying it lets the store commit and reuse space again. Requires: the node outlives it.
+// This node's part in one cluster backup. All functions block. Destroying the object lets the store commit and reuse
+// space again. Requires: the node outlives it.
 class BackupPart {
  public:
   explicit BackupPart(BackupNode& node) : node_(node) {}
@@ -30,7 +31,7 @@ class BackupPart {
   struct ShardStates {
     shard::Survey survey;
     persist::FileEnds wal_files;
-    std::vector<std::uint64_t> wal_ends;  // LSNs, by shard
+    std::vector<std::uint64_t> wal_ends;  // the LSN at which each shard's WAL ends
   };
 
   // Collects the state of every shard. The error is a clause for the operator.
@@ -41,8 +42,8 @@ class BackupPart {
 
   BackupNode& node_;
   std::unique_ptr<StoreHold> hold_;
-  std::optional<ShardStates> at_mark_;        // kept from the mark until the cut
-  std::optional<shard::QueueExport> export_;  // set from the cut onward
+  std::optional<ShardStates> at_mark_;        // the shards' states at BackupStep::mark; kept until BackupStep::cut
+  std::optional<shard::QueueExport> export_;  // the queues' records to send; set from BackupStep::cut onward
 };
 
 }  // namespace warren::server

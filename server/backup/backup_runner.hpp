@@ -18,8 +18,8 @@ namespace warren::server {
 class NodeDisk;
 class ResourceMonitor;
 
-// Requires: the constructor's references outlive this. Except for stop() and back_up(), it is used on the thread of the
-// first shard.
+// Runs this node's backups. Requires: the constructor's references outlive this. Except for stop() and back_up(), it is
+// used on the thread of the first shard.
 class BackupRunner {
  public:
   BackupRunner(std::string data_dir, const cluster::NodeIdentity& identity, NodeDisk& disk,
@@ -27,17 +27,17 @@ class BackupRunner {
                const ResourceMonitor& resources);
   ~BackupRunner();
 
-  // Calls `answer` once, on any thread. Only one backup runs at a time.
+  // Starts a backup, and calls `answer` once, on any thread. Only one backup runs at a time.
   void start(manage::WriteBackup request, std::function<void(manage::NodeReply)> answer);
   // Backs up the cluster on the calling thread. Returns an error message, or an empty string on success.
   std::string back_up(const std::string& directory);
-  // Returns false if the RPC is not about a backup.
+  // Handles a backup request from another node. Returns false if the RPC is not about a backup.
   bool on_rpc(std::uint64_t rpc_id, const std::string& request) { return cluster_.on_rpc(rpc_id, request); }
   // Fails running and later backups, and releases the store, so that the shards can stop.
   void stop();
 
  private:
-  // Returns the answer for the operator.
+  // Writes the requested backup, and returns the answer for the operator.
   Result<JsonMap, persist::IoError> write(const manage::WriteBackup& request);
 
   BackupNode node_;

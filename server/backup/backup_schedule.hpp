@@ -33,7 +33,7 @@ class BackupSchedule {
   // Returns the name for a new backup, such as "20270131-235959_1a2b3c4d", in UTC. The names sort by time.
   std::string name_at(WallSeconds now_s) const;
 
-  // These three ignore backups that are dated in the future because the clock was ahead.
+  // newest_s(), due_s() and outdated() ignore backups that are dated in the future because the clock was ahead.
 
   // The time of the newest complete backup of this cluster.
   std::optional<WallSeconds> newest_s(WallSeconds now_s) const;
@@ -54,7 +54,7 @@ class BackupSchedule {
   std::size_t keep_;
   std::string suffix_;  // the suffix of this cluster's backup names
   WallSeconds started_s_;
-  std::vector<Own> own_;  // the newest first
+  std::vector<Own> own_;  // this cluster's backups, newest first
   std::string of_other_cluster_;
 };
 

@@ -33,7 +33,7 @@ class BackupScheduler {
   // Writes the backup with this name. Returns whether it succeeded.
   bool back_up(const std::string& name);
   void remove(const std::string& name) const;
-  // Sleeps. Returns false if the scheduler has been stopped.
+  // Sleeps for `time_ms`. Returns false if the scheduler has been stopped.
   bool pause_ms(std::int64_t time_ms);
 
   const BackupSettings settings_;
@@ -44,7 +44,7 @@ class BackupScheduler {
   manage::BackupStatus status_;
   bool is_stopped_ = false;
   std::condition_variable stopped_;
-  std::thread thread_;  // last, because it uses the other members
+  std::thread thread_;  // declared last, because the thread uses the other members
 };
 
 }  // namespace warren::server

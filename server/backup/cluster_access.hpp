@@ -27,7 +27,8 @@ struct BackupMembers {
   std::string why_outdated;  // a clause that says why other nodes may have newer data; empty if they cannot
 };
 
-// All functions block, and return nullopt if the first shard does not respond. Requires: the references outlive it.
+// Gives the backup thread access to the cluster. All functions block, and return nullopt if the first shard does not
+// respond. Requires: the references outlive it.
 class ClusterAccess {
  public:
   using Requests = std::map<NodeId, shard::BackupRequest>;

@@ -14,7 +14,7 @@ namespace warren::server {
 
 struct ClusterBackupSummary {
   std::string totals;  // summary sentences, including the queues that were left out
-  std::string table;   // see shard::queue_table()
+  std::string table;   // a text table for operators, with one row per queue
 };
 
 // Adds the store to the backup; blocks until done. Retries for a few seconds while queues move or elect a leader. Fails

@@ -16,7 +16,8 @@
 
 namespace warren::server {
 
-// Serves one backup at a time, and drops a backup that is abandoned. Requires: the node outlives it.
+// Answers the requests of a cluster backup. Serves one backup at a time, and drops a backup that is abandoned.
+// Requires: the node outlives it.
 class PartServer {
  public:
   using Reply = std::function<void(std::string response)>;
@@ -39,12 +40,12 @@ class PartServer {
   };
 
   void serve();
-  // Returns nullopt after stop().
+  // Waits for the next queued request. Returns nullopt after stop().
   std::optional<Call> next_call();
   shard::BackupResponse answer(std::string_view bytes);
 
   BackupNode& node_;
-  // Only the thread uses these four.
+  // The state of the current backup. Only thread_ uses these four members.
   std::unique_ptr<BackupPart> part_;
   NodeId writer_;
   std::uint64_t attempt_ = 0;
@@ -52,9 +53,9 @@ class PartServer {
 
   std::mutex mutex_;
   std::condition_variable wake_;
-  std::deque<Call> calls_;  // bounded by the number of open RPCs
+  std::deque<Call> calls_;  // the queued requests; bounded by the number of open RPCs
   bool is_stopped_ = false;
-  std::thread thread_;  // starts with the first call
+  std::thread thread_;  // runs serve(); started by the first post()
 };
 
 }  // namespace warren::server

@@ -6,10 +6,10 @@
 
 namespace warren::server {
 
-// While the shard's thread waits, another thread may use its state.
+// Lets another thread use a shard's state while the shard's thread is blocked on the disk.
 class DiskCalls {
  public:
-  // Runs on the shard's thread. `call` must not use state that run_meanwhile() uses.
+  // Runs a blocking disk call on the shard's thread. `call` must not use state that run_meanwhile() uses.
   template <class Call>
   decltype(auto) run(Call&& call) {
     const Wait wait(*this);

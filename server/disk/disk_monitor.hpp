@@ -11,7 +11,7 @@
 
 namespace warren::server {
 
-// Thread-safe. Each `call` returns a persist::IoResult.
+// Measures the duration of disk operations. Thread-safe. Each `call` returns a persist::IoResult.
 class DiskMonitor {
  public:
   // Runs and times a WAL fsync. Each shard runs at most one at a time.

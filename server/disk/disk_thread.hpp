@@ -17,7 +17,7 @@ class DiskThread {
   DiskThread(const DiskThread&) = delete;
   DiskThread& operator=(const DiskThread&) = delete;
 
-  // Callable from any thread.
+  // Queues `work` to run on the disk thread. Callable from any thread.
   void post(std::function<void()> work);
 
  private:
@@ -27,7 +27,7 @@ class DiskThread {
   std::condition_variable wake_;
   std::deque<std::function<void()>> work_;
   bool stopping_ = false;
-  std::thread thread_;  // last, because it uses the other members
+  std::thread thread_;  // declared last, because the thread uses the other members
 };
 
 }  // namespace warren::server

@@ -16,7 +16,8 @@
 
 namespace warren::server {
 
-// Each kind of disk work, and each shard's fsyncs, get their own thread, so that none waits for another.
+// The node's open data directory. Each kind of disk work, and each shard's fsyncs, get their own thread, so that none
+// waits for another.
 class NodeDisk {
  public:
   // Throws std::runtime_error with a message for the operator if the directory cannot be used.
@@ -24,9 +25,11 @@ class NodeDisk {
   ~NodeDisk();
 
   shard::StorageSettings storage_settings(ShardIndex shards) const;
-  // Reads store and WALs. Throws as above.
+  // Recovers the node's state from the store and the WALs. Throws std::runtime_error with a message for the operator on
+  // failure.
   shard::RecoveredNode recover(ShardIndex shards);
-  // Opens the WAL of a shard at the end of its recovered part. Callable from any thread. Throws as above.
+  // Opens the WAL of a shard at the end of its recovered part. Callable from any thread. Throws std::runtime_error with
+  // a message for the operator on failure.
   persist::WalWriter open_wal(ShardIndex shard, persist::WalTail tail);
 
   // Free space inside the store, which it uses before its file grows. Callable from any thread.
@@ -59,8 +62,8 @@ class NodeDisk {
   std::unique_ptr<persist::DiskDirectory> store_directory_;
   std::unique_ptr<persist::FileStore> store_;
   DiskMonitor monitor_;
-  std::unique_ptr<StoreWriter> store_writer_;         // outlives its thread
-  std::vector<std::unique_ptr<DiskThread>> syncers_;  // by shard
+  std::unique_ptr<StoreWriter> store_writer_;         // declared before writer_, so that it outlives that thread
+  std::vector<std::unique_ptr<DiskThread>> syncers_;  // the fsync thread of each shard
   std::unique_ptr<DiskThread> writer_;
   std::unique_ptr<DiskThread> reader_;
   std::unique_ptr<DiskThread> wal_file_thread_;

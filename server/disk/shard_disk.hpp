@@ -18,26 +18,27 @@
 
 namespace warren::server {
 
-// Lives on the shard's thread. `on_input` passes inputs to the shard, also while the shard's effects are being applied.
-// Requires: disk, context and calls outlive it, and the disk
-// threads have finished all its work before its destruction.
+// Performs one shard's disk I/O, and lives on the shard's thread. `on_input` passes inputs to the shard, also while the
+// shard's effects are being applied. Requires: disk, context and calls outlive it, and the disk threads have finished
+// all its work before its destruction.
 class ShardDisk {
  public:
   ShardDisk(NodeDisk& disk, ShardIndex shard, persist::WalWriter wal, boost::asio::io_context& context,
             DiskCalls& calls, std::function<void(shard::ShardInput)> on_input);
 
   // Appends to the WAL without an fsync. Unless `needs_sync` is set, the write is fsynced with a later one, or by
-  // another thread after 20 ms. `awaited_items`: see ShardEffects.
+  // another thread after 20 ms. `awaited_items`: how many items in the write, such as messages, clients probably wait
+  // for.
   void append(SplicedBytes write, bool needs_sync, std::uint64_t awaited_items);
-  // Applies the other effects that concern the disk. Requires: the WAL writes of the same step were appended.
+  // Applies the shard's disk effects other than WAL writes. Requires: the WAL writes of the same step were appended.
   void apply_effects(shard::ShardEffects& effects);
   // Returns whether writes wait for sync_now().
   bool has_unsynced() const { return is_sync_due_ && !is_pausing_ && wal_.has_unsynced() && !wal_.sync_running(); }
   // Whether the next fsync is expected to be short, so that it is worth waiting for more clients' writes.
   bool short_sync() const;
-  // A single node runs short fsyncs on this thread while it has no bystanders, which saves waking another one. In a
-  // cluster this thread only writes, because peers and the clients of their queues must not wait for this disk
-  // (decision 12).
+  // Sets whether the node is in a cluster. A single node runs short fsyncs on this thread unless that would delay other
+  // clients, which saves waking another thread. In a cluster this thread only writes, because peers and the clients of
+  // their queues must not wait for this disk (decision 12).
   void set_clustered(bool on) {
     is_clustered_ = on;
     wal_.delegate_files(on);
@@ -64,7 +65,7 @@ class ShardDisk {
   persist::IoResult run_sync(const persist::SyncTask& task, std::uint64_t bytes);
   void sync_on_thread();
   void sync_later();
-  // Reports the writes that are durable now.
+  // Handles the result of an fsync, and tells the shard which writes are now durable.
   void finish_sync(persist::SyncTask task, persist::IoResult outcome, std::uint64_t bytes,
                    std::chrono::microseconds took);
   void preallocate_segment();
@@ -89,7 +90,7 @@ class ShardDisk {
   shard::WriteNumber last_write_ = 0;
   std::uint64_t unsynced_bytes_ = 0;        // bytes written since the last fsync began
   std::size_t unsynced_writes_ = 0;         // writes since the last fsync began
-  std::uint64_t bytes_per_sync_ = 0;        // a moving average
+  std::uint64_t bytes_per_sync_ = 0;        // a moving average of the bytes per fsync
   std::size_t single_write_syncs_ = 0;      // consecutive short fsyncs that covered one write each
   std::size_t running_jobs_ = 0;            // running jobs and reads
   std::chrono::microseconds sync_time_{0};  // the duration of the last fsync
@@ -99,7 +100,7 @@ class ShardDisk {
   bool is_store_writing_ = false;  // the store is writing this shard's messages, which can delay even a small fsync
   bool is_sync_planned_ = false;   // sync_timer_ runs
   bool is_pausing_ = false;        // pause_timer_ runs, and the due fsync waits for it
-  bool failing_ = false;           // set by an error, and cleared by the next successful fsync
+  bool failing_ = false;           // the WAL has had an error since the last successful fsync
   bool is_retry_planned_ = false;  // retry_timer_ runs
 };
 

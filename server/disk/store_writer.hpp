@@ -13,8 +13,8 @@
 
 namespace warren::server {
 
-// The store has one writer, and a commit takes up to three fsyncs. So the jobs that arrive during a commit share the
-// next one; otherwise more shards would make each of them slower.
+// Groups store jobs into commits. The store has one writer, and a commit takes up to three fsyncs. So the jobs that
+// arrive during a commit share the next one; otherwise more shards would make each of them slower.
 class StoreWriter {
  public:
   using OnDone = std::function<void(shard::StoreJobDone)>;
@@ -23,7 +23,8 @@ class StoreWriter {
   StoreWriter(persist::Store& store, DiskThread& thread, DiskMonitor& monitor)
       : store_(store), thread_(thread), monitor_(monitor) {}
 
-  // Callable from any thread. `on_done` runs on the disk thread. Requires: no other job of that shard is open.
+  // Queues a job for the next commit. Callable from any thread. `on_done` runs on the disk thread. Requires: no other
+  // job of that shard is open.
   void post(shard::StoreJob job, OnDone on_done);
 
  private:
@@ -40,7 +41,8 @@ class StoreWriter {
   DiskThread& thread_;
   DiskMonitor& monitor_;
   std::mutex mutex_;
-  std::vector<Waiting> waiting_;  // while it is not empty, a call of commit_waiting() is posted
+  // The jobs for the next commit. While there are any, a call of commit_waiting() is posted.
+  std::vector<Waiting> waiting_;
 };
 
 }  // namespace warren::server

@@ -83,16 +83,16 @@ class ApiHandler final : public HttpHandler {
   int requests_ = 0;
 
   // The current request.
-  std::shared_ptr<manage::ApiRequest> call_;     // null if the request has no route
+  std::shared_ptr<manage::ApiRequest> call_;     // the routed API request; null if there is no route
   std::optional<SignOnStep> sign_on_;            // set instead of `call_` for a single sign-on step
   std::shared_ptr<const bool> login_;            // set while authentication is delayed or in progress
-  HttpQuota::ClaimId claim_ = 0;                 // 0 if there is no claim
+  HttpQuota::ClaimId claim_ = 0;                 // the request's claim on the quota; 0 if there is none
   bool has_quota_ = false;                       // the claim is granted
-  std::optional<manage::HttpResponse> refusal_;  // sent once the body has been skipped
+  std::optional<manage::HttpResponse> refusal_;  // the refusal to send once the body has been skipped
 
   // The current response.
-  std::string body_;  // used if the response is sent whole
-  TextReader rest_;   // used if the response is streamed
+  std::string body_;  // the body of a response that is sent whole
+  TextReader rest_;   // produces the remaining parts of a streamed response
   std::optional<GzipWriter> gzip_;
 };
 

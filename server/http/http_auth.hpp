@@ -27,12 +27,12 @@ enum class HttpAuth : std::uint8_t {
   throttled,  // authentication failed after a delay
   busy,       // not checked: too many requests wait for a backend
   undecided,  // no backend accepted the credentials, and at least one backend failed
-  refused,    // see ApiRequest::refusal
+  refused,    // the user may not make this request; ApiRequest::refusal is the response
 };
 
 struct HttpLogin {
   HttpAuth result = HttpAuth::unknown;
-  access::PrincipalPtr user = {};  // null unless authentication succeeded
+  access::PrincipalPtr user = {};  // the authenticated user; null if authentication did not succeed
 };
 
 struct HttpOrigin {
@@ -42,7 +42,8 @@ struct HttpOrigin {
 };
 
 struct HttpCaller {
-  manage::BasicCredentials credentials;  // a Bearer token is a password without a name
+  // The name and password. A Bearer token is stored as a password without a name.
+  manage::BasicCredentials credentials;
   HttpOrigin origin;
   bool was_delayed = false;                // the client has already waited after HttpAuth::delayed
   std::weak_ptr<const bool> waiting = {};  // expires when the client stops waiting for the result
@@ -60,17 +61,19 @@ struct LoginCookies {
   struct Content {
     WallSeconds end_s = 0;
     std::string user;
-    std::optional<Secret> password;  // nullopt for a local user, whom the signature authenticates
+    // An external user's password; nullopt for a local user, whom the signature authenticates.
+    std::optional<Secret> password;
   };
 
-  manage::CurrentSecrets keys;  // the first one signs and seals, and all are accepted
+  // The cookie keys. The first key signs and seals, and all are accepted.
+  manage::CurrentSecrets keys;
   WallSeconds lifetime_s = 0;
 
   // Returns a signed cookie for a local user, or an empty string if there is no such user.
   std::string sign(const std::string& user, const broker::Catalog& catalog, WallSeconds now_s) const;
   std::string seal(const manage::BasicCredentials& credentials, const broker::Catalog& catalog,
                    WallSeconds now_s) const;
-  // Returns nullopt if the cookie is forged or its login has ended.
+  // Returns the cookie's content, or nullopt if the cookie is forged or its login has ended.
   std::optional<Content> read(std::string_view cookie, const broker::Catalog& catalog, WallSeconds now_s) const;
 };
 
@@ -80,7 +83,9 @@ class HttpLogins {
  public:
   enum class Scope : std::uint8_t {
     chain,
-    cached_chain,  // for cookies, since the management UI sends one every few seconds
+    // Like `chain`, but may use cached backend answers. Used for cookies, which the management UI sends every few
+    // seconds.
+    cached_chain,
   };
   using LoginHandler = std::function<void(HttpLogin)>;
 

@@ -37,8 +37,10 @@ struct HttpLimits {
   std::uint64_t body_bytes = 0;
   // Whether the memory for the declared length of a body is taken at once. Otherwise it grows as the bytes arrive.
   bool reserves_body = false;
-  std::chrono::milliseconds header_timeout{};    // from the previous response to the end of the next header
-  std::chrono::milliseconds transfer_timeout{};  // for a body to arrive, and for the client to read one write
+  // The time limit from the previous response to the end of the next header.
+  std::chrono::milliseconds header_timeout{};
+  // The time limit for a body to arrive, and for the client to read one write.
+  std::chrono::milliseconds transfer_timeout{};
 };
 
 // Why a request cannot be read.
@@ -64,7 +66,8 @@ class HttpHandler : public std::enable_shared_from_this<HttpHandler> {
   virtual void on_closed() = 0;
 };
 
-// Not thread-safe. Only close() closes the connection synchronously; afterwards all actions do nothing.
+// One client's HTTP/1 connection. Not thread-safe. Only close() closes the connection synchronously; afterwards all
+// actions do nothing.
 class HttpConnection {
  public:
   using TimePoint = std::chrono::steady_clock::time_point;
@@ -78,7 +81,7 @@ class HttpConnection {
   void close();
   bool is_closed() const { return phase_ == Phase::closed; }
   boost::asio::any_io_executor executor() { return stream_.get_executor(); }
-  // Empty if the client had already disconnected when this object was created.
+  // The client's address; empty if the client had already disconnected when this object was created.
   const std::string& client_address() const { return client_address_; }
   bool is_client_on_loopback() const { return is_client_on_loopback_; }
 
@@ -105,11 +108,11 @@ class HttpConnection {
   // The connection adds the headers for framing, and leaves out the body for HEAD. It closes after the response if the
   // client wants that, or if the request has not been read to its end.
 
-  // Requires: the bytes of `body` stay valid until on_response_sent() or on_closed().
+  // Sends a complete response. Requires: the bytes of `body` stay valid until on_response_sent() or on_closed().
   void respond(ResponseHeader header, const BodyPieces& body);
   // Begins a response whose length is not known yet. Its other parts follow by send_part().
   void respond_in_parts(ResponseHeader header, std::string_view first_part);
-  // Requires: on_part_sent() was called for the previous part.
+  // Sends the next part of a response. Requires: on_part_sent() was called for the previous part.
   void send_part(std::string_view text, bool is_last);
   // Makes the next response the last one.
   void close_after_response() { closes_after_response_ = true; }
@@ -181,14 +184,17 @@ class HttpConnection {
   Phase phase_ = Phase::reading;
   boost::beast::flat_buffer input_;
   std::optional<boost::beast::http::request_parser<GrowingBody>> parser_;
-  std::string output_;  // a header, chunks, or both
+  std::string output_;  // the bytes to write next: a response header, chunks, or both
   bool is_chunked_ = false;
   bool closes_after_response_ = false;
 
   TimePoint waiting_since_ = TimePoint::max();
-  std::uint64_t wait_number_ = 0;  // changes when a wait ends, because a timer that has expired cannot be cancelled
-  bool watches_client_ = false;    // the current wait ends if the client leaves
-  bool has_socket_watch_ = false;  // may be left over from an earlier wait, because it cannot be cancelled alone
+  // Identifies the current wait. It changes when the wait ends, because an expired timer cannot be canceled.
+  std::uint64_t wait_number_ = 0;
+  bool watches_client_ = false;  // the current wait ends if the client leaves
+  // Whether the socket is being watched for input. The watch may be left over from an earlier wait, because it cannot
+  // be canceled alone.
+  bool has_socket_watch_ = false;
 };
 
 }  // namespace warren::server
