@@ -7,8 +7,8 @@ namespace warren::server {
 
 class LogWriter;
 
-// Passes the line to the log writer. While there is none, writes it to standard error at once. Callable from any
-// thread.
+// Passes the line to the log writer. If no writer is registered, writes the line to standard error at once. Callable
+// from any thread.
 void log(LogLine line);
 
 // Waits until all lines are written. Must be called before the process ends without destructors.

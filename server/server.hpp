@@ -43,8 +43,8 @@ class Server {
   enum class StopReason { stopped, restart };
 
   // Opens the data directory and the ports; a new node finds its cluster. Throws std::runtime_error with a message for
-  // the operator if that fails. `is_restart`: an earlier Server of this process has asked for this one. Requires:
-  // block_signals() was called.
+  // the operator if that fails. `is_restart`: the previous Server of this process returned StopReason::restart.
+  // Requires: block_signals() was called.
   Server(Settings settings, ReadSettings read_settings, bool is_restart);
   ~Server();
 
@@ -57,11 +57,11 @@ class Server {
   enum class FileImportState : std::uint8_t { pending, running, done };
   struct Start {
     std::atomic<FileImportState> file_import;  // the state of the load_definitions import
-    bool is_serving = false;                   // clients wait only for that import
+    bool is_serving = false;                   // the node may serve clients, once the definitions import is done
     bool has_founded = false;                  // this process founded a cluster on an empty disk
   };
   struct Stop {
-    std::optional<StopReason> reason;  // nullopt until the stop begins
+    std::optional<StopReason> reason;  // why the node stops; nullopt until the stop begins
     std::string fatal_error;           // why the node must not continue
     std::size_t ended_threads = 0;
   };
@@ -77,21 +77,23 @@ class Server {
   void log_startup() const;
   void import_files();
 
-  // Endpoints other than AMQP; defined in server_sites.cpp.
+  // The functions from here to run_admin_task() manage the endpoints other than AMQP, and are defined in
+  // server_sites.cpp.
   void open_http();
   // Whether a user may log in from another host.
   bool has_remote_user() const;
   const TlsServer* tls_of(const manage::Listener& listener) const;
   void open_metrics();
   void make_registry();
-  // See RunAdminTask.
+  // Runs a Nacos client's administrative task as `user`. Callable from any thread; calls `done` once, on any thread.
   void run_admin_task(registry::nacos::AdminTask task, std::string user, std::string address,
                       std::function<void(registry::nacos::HttpReply)> done);
 
-  // The cluster secret; defined in server_secrets.cpp.
+  // The functions from here to reload_secrets() manage the cluster secret, and are defined in server_secrets.cpp.
   void open_secret_file();
   manage::CurrentSecrets current_secrets() const;
-  // These two run on the thread of the first shard.
+  // secret_status() describes the cluster secrets in use, and reload_secrets() reads their file again. Both run on the
+  // first shard's thread.
   manage::SecretStatus secret_status() const;
   manage::NodeReply reload_secrets();
 
@@ -110,7 +112,8 @@ class Server {
   const Instant started_ms_;
   const std::string run_dir_;
   cluster::NodeIdentity identity_;
-  // After run() begins, used only on the first shard's thread, where peers, authentication and the registry all run.
+  // The source of the cluster secrets. After run() begins, it is used only on the first shard's thread, where peers,
+  // authentication and the registry all run.
   std::optional<manage::SecretFile> secret_file_;
   Stop stop_;
   Start start_;
@@ -119,8 +122,9 @@ class Server {
   boost::asio::io_context http_context_{1};
   SignalReader signals_;
   boost::asio::steady_timer shutdown_timer_{context_};
-  std::shared_ptr<TlsServer> cluster_tls_;    // null unless cluster certificates are configured
-  std::unique_ptr<RegistryServer> registry_;  // null if disabled; outlives everything that may hold its handlers
+  std::shared_ptr<TlsServer> cluster_tls_;  // null unless cluster certificates are configured
+  // The service registry's server, or null if it is disabled. It outlives everything that may hold its handlers.
+  std::unique_ptr<RegistryServer> registry_;
   std::unique_ptr<StallWatch> stalls_;
   std::vector<std::unique_ptr<ShardThread>> threads_;
   std::unique_ptr<AmqpListeners> amqp_listeners_;
@@ -129,11 +133,12 @@ class Server {
   std::unique_ptr<PeerDriver> peer_driver_;
   std::unique_ptr<NodeAdmin> admin_;
   std::unique_ptr<AdminGateway> gateway_;
-  std::unique_ptr<LoginBackends> logins_;  // its threads call the members above, and the members below call it
+  // The authentication backends. Their threads call the members declared above, and the members below call them.
+  std::unique_ptr<LoginBackends> logins_;
   std::unique_ptr<ControlSocket> control_socket_;
   std::unique_ptr<MetricsScraper> metrics_;
   std::unique_ptr<HttpServer> http_server_;
-  std::unique_ptr<NodeDisk> disk_;         // after the threads, so that its work ends before they are destroyed
+  std::unique_ptr<NodeDisk> disk_;         // declared after threads_, so that disk work ends before they are destroyed
   std::unique_ptr<BackupRunner> backups_;  // declared after the disk and the shards, which its threads use
   std::unique_ptr<BackupScheduler> backup_scheduler_;  // null if no backups are scheduled
 };

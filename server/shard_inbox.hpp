@@ -9,11 +9,11 @@
 
 namespace warren::server {
 
-// Many senders, one receiver. A sender pushes once per step, so a lock per batch is cheap enough. The senders' credit
-// (limits::kPublishWindowBytes) and the consumers' windows bound the length.
+// A queue of batches with many sending threads and one receiving shard. A sender pushes once per step, so a lock per
+// batch is cheap enough. The senders' credit (limits::kPublishWindowBytes) and the consumers' windows bound the length.
 class ShardInbox {
  public:
-  // Returns true if the inbox was empty, in which case the receiver must be woken.
+  // Appends a batch. Returns true if the inbox was empty, in which case the receiver must be woken.
   bool push(shard::ShardBatch batch) {
     const std::lock_guard lock(mutex_);
     batches_.push_back(std::move(batch));

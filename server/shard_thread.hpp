@@ -27,16 +27,16 @@ class LoginBackends;
 class PeerDriver;
 class StallWatch;
 
-// Unless noted otherwise, functions run on the shard's own thread.
+// The thread and event loop of one shard. Unless noted otherwise, functions run on the shard's own thread.
 class ShardThread final : public SessionThread {
  public:
   ShardThread(shard::ShardSettings settings, std::vector<std::unique_ptr<ShardThread>>& all, NodeDisk& disk,
               persist::WalWriter wal, StallWatch& stalls);
 
-  // The functions from here down to disk_calls() are callable from any thread. `ended` is called on the shard's thread
-  // after its loop has ended.
+  // Starts the shard's thread, which calls `ended` after its event loop has ended. The functions from here down to
+  // disk_calls() are callable from any thread.
   void start(std::chrono::microseconds poll_time, std::function<void()> ended);
-  // Called before start().
+  // Sets the peer driver and the authentication backends that the shard uses. Must be called before start().
   void connect(PeerDriver& peer_driver, LoginBackends& logins) {
     peer_driver_ = &peer_driver;
     logins_ = &logins;
@@ -47,9 +47,10 @@ class ShardThread final : public SessionThread {
   void accept_client(AcceptedClient client);
   void post_input(shard::ShardInput input);
   void post_batch(shard::ShardBatch batch);
-  // Ends the loop when the shard has no more clients, or when its time is up.
+  // Begins a graceful shutdown. The event loop ends when the shard has no more clients, or the shutdown times out.
   void shut_down();
-  // The other shards end after the controller's, which waits until their mirrored queues have new owners.
+  // Tells this shard that the controller's shard has ended, so that it may end too. The controller's shard ends first,
+  // after waiting until the mirrored queues have new owners.
   void on_controller_shard_ended();
   void abort() { context_.stop(); }
   std::size_t client_count() const { return client_count_.load(std::memory_order_relaxed); }
@@ -60,7 +61,8 @@ class ShardThread final : public SessionThread {
   const shard::Shard& shard() const { return shard_; }
   const persist::WalWriter& wal() const { return disk_.wal(); }
 
-  // An exception from the shard ends the process, even below a connection's guard: its state may be half changed.
+  // Passes an input to the shard. An exception from the shard ends the process, even inside a connection's exception
+  // guard, because the shard's state may be half changed.
   void run_input(shard::ShardInput input) noexcept override;
   void on_closed(SessionId session) override;
   std::span<char> body_space(SessionId session) const override;
@@ -72,7 +74,8 @@ class ShardThread final : public SessionThread {
   void apply_effects(shard::ShardEffects& effects);
   void ask_backend(broker::session::SessionRequest asked);
   void step(shard::ShardInput&& input, const Now& now);
-  // Call after the step for input from this client.
+  // Tells the Bystanders whether this client now waits for an fsync or has been answered. Call after the step that
+  // handled the client's input.
   void note_bystanders(SessionId client, Instant now_ms);
   void run_pending_inputs();
   void check_invariants();
@@ -80,7 +83,7 @@ class ShardThread final : public SessionThread {
   void receive_batches();
   void set_wakeup(Instant at_ms);
   void start_connection(ByteStream stream, broker::session::ClientAddress address);
-  // `first`: the input that hands the session to the shard.
+  // Registers a client connection with this thread. `first` is the input that hands the session to the shard.
   void add_connection(SessionId id, ByteStream stream, shard::ShardInput first);
   void remove_connection(SessionId id);
   void move_connection(shard::MoveSession move);
@@ -106,11 +109,11 @@ class ShardThread final : public SessionThread {
   Instant wakeup_at_ms_ = kNever;
   std::unordered_map<std::uint64_t, std::shared_ptr<ClientConnection>> connections_;
   std::atomic<std::size_t> client_count_{0};  // size of connections_, for other threads
-  std::atomic<bool> has_had_clients_{false};  // set before a connection is read
-  // Connections moving here from other shards; negative once the loop has ended.
+  std::atomic<bool> has_had_clients_{false};  // set before the first client connection is read
+  // The number of connections moving here from other shards; negative once the loop has ended.
   std::atomic<std::int64_t> arriving_connections_{0};
   std::uint64_t last_session_;
-  std::vector<shard::ShardInput> pending_inputs_;  // received while another input is being processed
+  std::vector<shard::ShardInput> pending_inputs_;  // inputs that arrived while another was being processed
   std::vector<shard::ShardInput> running_inputs_;
   shard::ShardEffects effects_;
   std::vector<std::promise<raft::SnapshotBytes>> awaited_snapshots_;

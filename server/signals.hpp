@@ -9,7 +9,8 @@
 
 namespace warren::server {
 
-// Blocks the three signals for good. Requires: the process has only one thread; later ones inherit the setting.
+// Blocks SIGTERM, SIGINT and SIGHUP permanently. Requires: the process has only one thread; later threads inherit the
+// signal mask.
 void block_signals();
 
 // Receives the blocked signals while its context runs. Requires: the context does not run after this object is

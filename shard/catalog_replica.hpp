@@ -39,7 +39,7 @@ struct ReportUnsyncedPromotion {
 struct ReconcileQueues {
   bool hosted = false;
 };
-// The queue was deleted.
+// Drops a queue from the shard, because it was deleted from the catalog.
 struct DropQueue {
   QueueId queue;
 };
@@ -48,7 +48,9 @@ struct KeepQueues {
   std::vector<broker::QueueDefinition> queues;
 };
 struct ApplyPolicies {
-  bool to_all = false;  // even to queues with an unchanged policy, as a ram node's manifest may lack arguments
+  // Reapply the settings even to queues whose policy is unchanged, because a ram node's manifest may lack their
+  // arguments.
+  bool to_all = false;
   std::vector<VhostId> vhosts = {};  // the vhosts whose policies have changed; ignored if `to_all`
 };
 // Transfers the queues that this node owns to other nodes, because this node is draining or refuses clients.
@@ -83,8 +85,8 @@ struct DropPeer {
 struct ResolvePeer {
   broker::NodeLoss found;
 };
-// Clients that wait for a replicated queue, for current definitions or for a majority may be able to continue, or must
-// be refused now.
+// Makes the shard recheck the clients that wait for a replicated queue, for current definitions or for a majority. They
+// may be able to continue, or must now be refused.
 struct EndWaits {};
 
 struct RestartPeer {
@@ -109,7 +111,7 @@ struct CloseSessions {
 };
 // Closes the connections for which the catalog has a close_reason(), and cancels the consumers that it forbids.
 struct ReviewSessions {
-  std::string user = {};  // only that user's sessions; empty: all
+  std::string user = {};  // the user whose sessions to review; if empty, all sessions
 };
 // Deletes the exclusive queues whose sessions on this shard have ended. A session normally deletes its own queues. But
 // if that deletion was committed only in a discarded generation, the queues reappear in the catalog, and no client
@@ -125,12 +127,13 @@ using CatalogAction =
                  CompareGenerations, ReviewMissingQueue, CheckDiscardedGeneration, AwaitPeer, DropPeer, ResolvePeer,
                  RestartPeer, ChangeOwners, UpdatePartitions, CloseSessions, ReviewSessions, DeleteAbandonedQueues,
                  WriteLog, ReportUnsyncedPromotion, EndWaits>;
-// The shard must execute these actions in order, before it applies another change to the catalog.
+// The actions that a catalog change requires. The shard must execute these actions in order, before it applies another
+// change to the catalog.
 using CatalogActions = std::vector<CatalogAction>;
 
 struct AppliedCommand {
   Result<broker::CatalogChanges, broker::ClientError> changes;  // on an error, the catalog is unchanged
-  CatalogActions actions;                                       // empty unless has_changed()
+  CatalogActions actions;  // what the shard must do as a result; empty unless has_changed()
 
   bool has_changed() const { return changes.ok() && !changes->changes.empty(); }
 };
@@ -164,7 +167,7 @@ class CatalogReplica {
   // Loads the stored definitions into the catalog, if there are any. Returns a report of the repairs that they needed.
   broker::RestoreReport restore(const ShardSettings& settings);
   // If this node founds a cluster, adds the first definitions and the node itself, unless they were restored. Calls
-  // `on_applied` after each command. There are no actions, because the queues do not run yet.
+  // `on_applied` after each command. The shard need not act on these commands, because the queues do not run yet.
   void bootstrap(const ShardSettings& settings, const std::function<void(const broker::CatalogChanges&)>& on_applied);
 
   // ---- changes ----
@@ -197,7 +200,7 @@ class CatalogReplica {
   bool is_registered() const;
   // Whether a node's process is known to have ended, so that it cannot return.
   bool has_ended(NodeId node) const;
-  // Applies a command, and notices whether it removes this node.
+  // Applies a command to the catalog, and detects whether it removes this node from the cluster.
   Result<broker::CatalogChanges, broker::ClientError> apply_to_catalog(const broker::Command& command,
                                                                        CatalogActions& actions);
   KeepQueues own_queues() const;

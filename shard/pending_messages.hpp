@@ -59,8 +59,9 @@ class HeldBatches {
   void set_catalog_number(std::uint64_t number) { catalog_number_ = number; }
 
  private:
-  // A batch waits if it refers to a newer catalog than this shard's. A batch from a down or unreachable node waits
-  // until the node is back, because the node may be considered failed instead, and replies to it would then be dropped.
+  // Whether the batch must be held. A batch waits if it refers to a newer catalog than this shard's. A batch from a
+  // down or unreachable node waits until the node is back, because the node may be considered failed instead, and
+  // replies to it would then be dropped.
   bool must_wait(ShardAddress from, const ShardBatch& batch, const broker::Catalog& catalog) const {
     if (batch.catalog_number != 0 && batch.catalog_number != catalog_number_)
       return batch.catalog_number > catalog_number_;
@@ -76,19 +77,23 @@ class HeldBatches {
 // The undelivered messages between a shard's components. Each list is in sending order. The three lists of queue
 // commands are delivered one after the other.
 struct PendingMessages {
-  // Released by a gate or resent; older than the next two lists.
+  // Commands that a gate has released, or that are resent. They are older than queue_commands and outgoing_commands.
   std::vector<broker::AddressedCommand> requeued_commands;
-  std::vector<broker::AddressedCommand> queue_commands;     // from other shards and nodes
-  std::vector<broker::AddressedCommand> outgoing_commands;  // from sessions and internal publishers of this shard
+  std::vector<broker::AddressedCommand> queue_commands;  // commands from other shards and nodes
+  // Commands from this shard's sessions and internal publishers.
+  std::vector<broker::AddressedCommand> outgoing_commands;
   std::vector<broker::AddressedEvent> session_events;
   std::vector<broker::HistoryMessage> history;
   std::vector<broker::SessionMessage> session_messages;
   std::vector<broker::CatalogProposal> proposals;
-  std::vector<broker::DeletionResult> deletion_results;                            // for queues of this shard
-  std::vector<std::pair<NodeId, mirror::ReplicationMessage>> inbound_replication;  // with their senders
+  // The controller's answers to deletions that this shard's queues have proposed.
+  std::vector<broker::DeletionResult> deletion_results;
+  // Received replication messages, each with the node that sent it.
+  std::vector<std::pair<NodeId, mirror::ReplicationMessage>> inbound_replication;
   std::vector<mirror::OutboundReplication> outbound_replication;
   LogLines log;
-  std::vector<broker::AddressedEvent> current_events;  // being delivered; a member, so that its memory is reused
+  // The events being delivered. This is a member so that its memory is reused.
+  std::vector<broker::AddressedEvent> current_events;
   HeldBatches held_batches;
 
   // Appends the messages of a received batch, behind those that are already pending.

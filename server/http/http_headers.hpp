@@ -15,8 +15,9 @@ namespace warren::server {
 using RequestHeader = boost::beast::http::request_header<>;
 using ResponseHeader = boost::beast::http::response<boost::beast::http::empty_body>;
 
-// Whether the client accepts this content type, or gzip. Without the header, it accepts every type but no compression.
+// Whether the request's Accept header allows this content type. Without that header, every type is allowed.
 bool accepts_type(const RequestHeader& request, std::string_view type);
+// Whether the request's Accept-Encoding header allows gzip. Returns false if that header is missing.
 bool accepts_gzip(const RequestHeader& request);
 
 // Returns the token in the login cookie. Returns an empty string if there is none, if the request carries a password,

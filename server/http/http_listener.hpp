@@ -18,22 +18,24 @@ namespace warren::server {
 
 class ApiHandler;
 
-// Runs on the context's thread. Requests of one connection run one after another. The number of connections is limited;
-// at the limit, a new one evicts the longest-idle connection from the busiest client address.
+// Accepts HTTP connections on the context's thread. The requests of one connection run one after another. The number of
+// connections is limited; at the limit, a new connection evicts the longest-idle connection from the busiest client
+// address.
 class HttpListener {
  public:
-  // `quota`: shared by the listeners of a site; if null, the listener creates its own. `tls`: null for plain text.
+  // Creates a listener for `site`. All listeners of a site share its `quota`; if that is null, the listener creates its
+  // own. If `tls` is null, the listener serves plain HTTP.
   HttpListener(boost::asio::io_context& context, std::shared_ptr<const HttpSite> site,
                std::shared_ptr<HttpQuota> quota = nullptr, std::shared_ptr<const TlsServer> tls = nullptr);
   ~HttpListener() { close(); }
 
-  // Returns an error message, or an empty string on success. Port 0 chooses a free port. `is_shared`: see
-  // ListenAddress.
+  // Starts listening. Returns an error message, or an empty string on success. Port 0 chooses a free port. If
+  // `is_shared`, the port may already be in use by a listener that has called share_port().
   std::string open(const std::string& address, std::uint16_t port, bool is_shared = false);
-  // Lets a listener with `is_shared` open the same port. Requires: this one is open.
+  // Lets another listener open the same port by passing `is_shared` to open(). Requires: this listener is open.
   void share_port();
   std::uint16_t port() const { return port_; }
-  // Accepts no new clients. Pending requests still get their responses.
+  // Stops accepting clients. Pending requests still get their responses.
   void close();
 
  private:
@@ -47,7 +49,8 @@ class HttpListener {
   const std::shared_ptr<const TlsServer> tls_;
   const std::shared_ptr<HttpQuota> quota_;
   boost::asio::ip::tcp::acceptor acceptor_;
-  std::shared_ptr<boost::asio::steady_timer> retry_timer_;  // expires with this object
+  // Delays accept() after an error. Handlers keep a weak pointer to it, to detect that the listener was destroyed.
+  std::shared_ptr<boost::asio::steady_timer> retry_timer_;
   std::vector<std::weak_ptr<ApiHandler>> connections_;
   std::uint16_t port_ = 0;
 };

@@ -22,7 +22,7 @@ class HttpQuota {
   static constexpr Limits kOfAllTenants{40, 3};
   static constexpr Limits kOfAdministrator{16, 3};
   static constexpr Limits kOfAllAdministrators{24, 3};
-  // Limits the granted and the waiting claims of one user.
+  // The maximum number of claims per user, counting both granted and waiting claims.
   static constexpr std::size_t kClaimsMax = 64;
   // Bodies up to this size are limited only by the number of requests.
   static constexpr std::uint64_t kShortBodyBytes = 64 << 10;
@@ -32,7 +32,8 @@ class HttpQuota {
     std::string user;
     bool is_administrator = false;
     std::uint64_t body_bytes = 0;
-    std::function<void()> on_granted = nullptr;  // must not call this object; reset to null once it has been called
+    // Called when the claim is granted, and then reset to null. It must not call the HttpQuota.
+    std::function<void()> on_granted = nullptr;
   };
 
   struct Counts {
@@ -43,12 +44,13 @@ class HttpQuota {
   // `body_bytes_max`: the largest body that a claim may ask for.
   explicit HttpQuota(std::uint64_t body_bytes_max) : body_bytes_max_(body_bytes_max) {}
 
-  // Adds a claim, which is granted at once or when others have ended. Returns 0 if the user has too many claims.
+  // Adds a request's claim on the quota, and returns its id. The claim is granted at once, or when other claims have
+  // ended. Returns 0 if the user has too many claims.
   ClaimId add(Claim claim);
-  // Reduces a claim whose body turned out shorter. Like the next function, ignores unknown ids.
+  // Reduces a claim whose request body turned out shorter than claimed. Both shrink() and remove() ignore unknown ids.
   void shrink(ClaimId id, std::uint64_t body_bytes);
   void remove(ClaimId id);
-  // Callable from any thread.
+  // Returns the numbers of waiting and rejected claims. Callable from any thread.
   Counts counts() const { return {waiting_, rejected_}; }
 
  private:
@@ -58,7 +60,7 @@ class HttpQuota {
 
   const std::uint64_t body_bytes_max_;
   ClaimId last_id_ = 0;
-  std::map<ClaimId, Claim> claims_;         // in the order of their arrival
+  std::map<ClaimId, Claim> claims_;         // granted and waiting claims, in arrival order
   std::atomic<std::uint64_t> waiting_ = 0;  // the number of claims that are not granted yet
   std::atomic<std::uint64_t> rejected_ = 0;
 };

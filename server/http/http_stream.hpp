@@ -15,8 +15,8 @@
 
 namespace warren::server {
 
-// Closing the stream ends pending reads and writes with an error. Requires: the object exists until their handlers have
-// been called.
+// Adapts a ByteStream to Boost.Beast. Closing the stream ends pending reads and writes with an error. Requires: the
+// object exists until their handlers have been called.
 class HttpStream {
  public:
   using executor_type = boost::asio::any_io_executor;
@@ -50,7 +50,7 @@ class HttpStream {
   }
 
  private:
-  // Waiting first keeps handlers from being called within the caller.
+  // Waits until the stream is readable, then reads. Waiting first ensures that `done` never runs inside the caller.
   template <class Handler>
   void read_later(boost::asio::mutable_buffer to, Handler done) {
     bytes_.wait_readable([this, to, done = std::move(done)](Error error) mutable {
@@ -78,7 +78,8 @@ class HttpStream {
   }
 
   ByteStream bytes_;
-  std::function<void(const std::function<void()>&)> read_guard_;  // if null, exceptions reach the event loop
+  // Wraps each read completion to catch its exceptions. If null, exceptions reach the event loop.
+  std::function<void(const std::function<void()>&)> read_guard_;
   // The bytes that further reads may still return.
   std::size_t allowed_bytes_ = std::numeric_limits<std::size_t>::max();
 };

@@ -18,14 +18,15 @@ namespace warren::server {
 
 class LinkDriver final : private LinkSocket::Owner {
  public:
-  // `tls_defaults`: for URIs with amqps. Requires: the thread outlives the driver.
+  // `tls_defaults` are the default TLS options for amqps:// URIs. Requires: `thread` outlives the driver.
   LinkDriver(ShardThread& thread, const cluster::NodeIdentity& identity, std::string default_cluster_name,
              std::uint64_t max_message_size, shovel::TlsOptions tls_defaults);
   ~LinkDriver();
 
   // Must be called after each step of the shard.
   void on_shard_stepped(bool has_serving_changed);
-  // Answers queries of the kind `problems`, and of the kinds from `shovels` on.
+  // Answers a management query about shovels and federation links: QueryKind::problems, or QueryKind::shovels and the
+  // kinds declared after it.
   void run(manage::ShardQuery query, std::function<void(manage::Rows)> done);
   // Adds the links' metrics. Requires: `samples` stays valid until `done` is called.
   void sample(manage::MetricSamples& samples, std::function<void()> done);
@@ -49,11 +50,12 @@ class LinkDriver final : private LinkSocket::Owner {
 
   ShardThread& thread_;
   const std::string node_;
-  const std::size_t sockets_max_;  // leaves half of the file descriptors to clients
+  const std::size_t sockets_max_;  // the socket limit; leaves half of the file descriptors to clients
   const shovel::TlsOptions tls_defaults_;
   shovel::Supervisor supervisor_;
   std::unordered_map<shovel::SocketId, std::shared_ptr<LinkSocket>> sockets_;
-  // Contains only the sockets that were admitted. Any others are about to report their failure.
+  // The vhost of each socket that was admitted under the socket limits. A socket that is missing here is about to
+  // report its failure.
   std::unordered_map<shovel::SocketId, std::string> vhost_by_socket_;
   std::map<std::string, std::size_t> sockets_by_vhost_;  // counts the admitted sockets; no entry is zero
   boost::asio::steady_timer timer_;

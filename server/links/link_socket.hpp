@@ -14,7 +14,8 @@ namespace warren::server {
 
 class ShardThread;
 
-// Never blocks: names are resolved, and certificates are read, on other threads.
+// The socket of a shovel or federation link. It never blocks: names are resolved, and certificates are read, on other
+// threads.
 class LinkSocket : public std::enable_shared_from_this<LinkSocket> {
  public:
   // Receives the socket's events. Never called from within a LinkSocket function, or after close().
@@ -31,10 +32,10 @@ class LinkSocket : public std::enable_shared_from_this<LinkSocket> {
   LinkSocket(boost::asio::io_context& context, shovel::SocketId id, Owner& owner)
       : id_(id), owner_(&owner), socket_(context) {}
 
-  // `vhost`: the vhost of the link.
+  // Connects to the broker at `uri`. `vhost` is the local vhost to which the link belongs.
   void connect(shovel::Uri uri, std::string vhost);
   void connect(ShardThread& thread, broker::session::ClientAddress client);
-  // See shovel::Write.
+  // Sends the bytes, then returns the buffer through Owner::on_written(). Only one write may be in progress at a time.
   void write(ByteBuffer bytes);
   void set_reading(bool on);
   void fail(std::string reason);

@@ -18,7 +18,7 @@ std::string printable(std::string_view text);
 // text". The pid identifies the connection that the line is about, or is <0.0.0>. The time is UTC.
 std::string text_line(const LogLine& line, LogTime time);
 
-// Returns a JSON objectfollowed by a line feed. It uses the keys of RabbitMQ's JSON formatter: time, level, msg,
+// Returns a JSON object followed by a line feed. It uses the keys of RabbitMQ's JSON formatter: time, level, msg,
 // domain, node, pid, and connection if the line is about one.
 std::string json_line(const LogLine& line, LogTime time, std::string_view node);
 

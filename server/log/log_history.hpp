@@ -14,20 +14,22 @@
 
 namespace warren::server {
 
-// Lines that differ only in numbers, such as addresses and ids, form a group. Requires: `now` never decreases.
+// Groups warnings and errors for `doctor`. Lines that differ only in numbers, such as addresses and ids, form a group.
+// Requires: `now` never decreases.
 class LogHistory {
  public:
   // A group is reported once it reaches this many lines, until no line has arrived for kQuietTime_ms.
   static constexpr std::uint64_t kRepeatsMin = 10;
   static constexpr Instant kQuietTime_ms = 60'000;
-  // Damage and losses are events, which no operator can undo. They are reported for this time after their last line.
+  // How long data damage or loss is reported after its last log line. No operator can undo such an event, so the report
+  // expires instead.
   static constexpr Instant kPastFaultTime_ms = 24 * 3'600'000;
-  // The same time for alarms and closed connections, which lose no data.
+  // How long alarms and closed connections, which lose no data, are reported after their last log line.
   static constexpr Instant kBriefFaultTime_ms = 3'600'000;
   // The maximum number of groups, applied separately to lasting faults and to other lines.
   static constexpr std::size_t kGroupsMax = 64;
 
-  // Ignores a line below the level `warning`.
+  // Records a log line, unless its level is below `warning`.
   void add(const LogLine& line, Instant now);
   // Forgets a fault that an operator has repaired.
   void clear(LastingFault fault);

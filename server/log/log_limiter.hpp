@@ -39,7 +39,8 @@ class LogLimiter {
   }
 
  private:
-  std::array<Instant, kLogCategories> full_at_ms_{};  // when the category may write kLinesAtOnce lines again
+  // When each category may write a full burst of kLinesAtOnce lines again.
+  std::array<Instant, kLogCategories> full_at_ms_{};
   std::array<std::uint64_t, kLogCategories> left_out_{};
 };
 

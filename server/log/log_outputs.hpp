@@ -16,16 +16,18 @@ namespace warren::server {
 bool is_journal_stream(int descriptor, const char* stream);
 // Returns a prefix such as "<4>" for a warning, which journald strips from a line and stores as its priority.
 std::string_view journal_priority(LogLevel level);
-// The prefix of a line on standard error: its priority if journald reads that, otherwise empty.
+// Returns the prefix for a line on standard error: the journald priority if journald reads standard error, otherwise an
+// empty string.
 std::string_view console_prefix(LogLevel level);
 
-// Standard error, or any other descriptor. If it is a pipe whose reader has stopped, lines are lost
-// instead of blocking the caller.
+// Writes log lines to standard error, or to any other descriptor. If the descriptor is a pipe whose reader has stopped,
+// lines are lost instead of blocking the caller.
 class LogConsole {
  public:
   explicit LogConsole(int descriptor) : descriptor_(descriptor) {}
 
-  // Returns false if the line is lost. Waits at most a second for a blocked reader, and then not again until it reads.
+  // Writes the line, and returns false if it is lost. Waits at most a second for a blocked reader; after that, calls do
+  // not wait until the reader has resumed.
   bool write(std::string_view line);
 
  private:
@@ -33,18 +35,18 @@ class LogConsole {
   bool is_stuck_ = false;
 };
 
-// A file that other programs may move or delete, such as logrotate: the next line then goes to a new file.
+// A log file. If another program, such as logrotate, moves or deletes it, the next line goes to a new file.
 class LogFile {
  public:
-  // `rotate_bytes`: before the file exceeds this size, it is renamed to PATH.0, PATH.0 to PATH.1 and so on; 0: never.
-  // `kept`: the number of renamed files.
+  // Before the file exceeds `rotate_bytes`, it is renamed to PATH.0, PATH.0 to PATH.1, and so on; 0 disables rotation.
+  // `kept` is the number of rotated files to keep.
   LogFile(std::string path, std::uint64_t rotate_bytes, std::uint32_t kept)
       : path_(std::move(path)), rotate_bytes_(rotate_bytes), kept_(kept) {}
   ~LogFile() { close(); }
   LogFile(const LogFile&) = delete;
   LogFile& operator=(const LogFile&) = delete;
 
-  // Returns false if the line is lost.
+  // Appends the line to the file. Returns false if the line is lost; error() then says why.
   bool write(std::string_view line);
   // Why the last line was lost.
   const std::string& error() const { return error_; }

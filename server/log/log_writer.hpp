@@ -22,8 +22,8 @@
 
 namespace warren::server {
 
-// While it exists, log() passes it all lines. There is at most one. Lines that exceed a limit are left out, and their
-// number is logged.
+// Writes log lines on a background thread. At most one LogWriter exists at a time, and log() passes all lines to it.
+// Lines that exceed a limit are dropped, and their number is logged.
 class LogWriter {
  public:
   // `node`: the node's name, for JSON lines.
@@ -33,7 +33,7 @@ class LogWriter {
   LogWriter(const LogWriter&) = delete;
   LogWriter& operator=(const LogWriter&) = delete;
 
-  // Callable from any thread. Does not wait for the disk or a reader.
+  // Queues a line for writing, without waiting for the disk or the console. Callable from any thread.
   void add(LogLine line);
   // Waits until all lines are written.
   void flush();
@@ -56,7 +56,7 @@ class LogWriter {
 
     LogSettings settings;
     LogConsole console;
-    std::string for_console;  // whole lines that wait for one write
+    std::string for_console;  // whole lines, buffered so that they reach the console in one write
     std::optional<LogFile> file;
     bool file_failed = false;  // a write to the file has failed, and the failure was logged
   };

@@ -12,10 +12,10 @@ namespace warren::server {
 struct RecentLog {
   static constexpr std::size_t kBytesMax = 64 << 10;
 
-  std::string text;         // whole lines; at most kBytesMax
+  std::string text;         // the most recent log lines, each complete; at most kBytesMax
   std::uint64_t begin = 0;  // the number of bytes removed from the front of `text`
 
-  // Requires: `line` ends with a line feed.
+  // Appends a line, and drops the oldest lines if the text exceeds kBytesMax. Requires: `line` ends with a line feed.
   void add(std::string_view line) {
     text += line;
     if (text.size() <= kBytesMax) return;
@@ -25,7 +25,8 @@ struct RecentLog {
     begin += removed;
   }
 
-  // Removes the text before `offset`, unless the offset stems from an earlier process.
+  // Removes the text before `offset`, a byte position in the whole log. Ignores an offset beyond the end, which must
+  // come from an earlier process.
   void skip_to(std::uint64_t offset) {
     if (offset > begin + text.size()) return;
     text.erase(0, std::max(offset, begin) - begin);

@@ -14,11 +14,11 @@
 
 namespace warren::server {
 
-// Used while the process starts. Requires: the constructor's references outlive it.
+// Finds the node's identity and cluster port at startup. Requires: the constructor's references outlive this object.
 class ClusterEntry {
  public:
-  // Chooses the cluster port, and sets it in `settings`. Functions throw std::runtime_error with a message for the
-  // operator. `is_restart`: see Server.
+  // Chooses the cluster port, and sets it in `settings`. `is_restart`: this process has run a Server before. On
+  // failure, the functions of this class throw std::runtime_error with a message for the operator.
   ClusterEntry(boost::asio::io_context& context, Settings& settings, std::string run_dir, PeerIdentity self,
                bool is_restart);
 
@@ -26,7 +26,7 @@ class ClusterEntry {
   cluster::NodeIdentity find_identity(bool is_new, StartupSocket& startup);
   // Returns the peer settings, and releases the reserved port so that the caller can listen on it.
   PeerSettings peer_settings(std::uint64_t incarnation);
-  // Publishes the address for other nodes of this machine.
+  // Publishes this node's cluster address in the run directory, where other nodes on this machine find it.
   void publish_address(StartupSocket& startup) const;
 
  private:
@@ -37,8 +37,9 @@ class ClusterEntry {
   Settings& settings_;
   const std::string run_dir_;
   const PeerIdentity self_;
-  boost::asio::ip::tcp::acceptor reserved_port_;  // held so that nodes starting at the same time choose different ports
-  PortClaim port_claim_;                          // covers the gaps between two listeners on that port
+  // Keeps the cluster port bound, so that nodes that start at the same time choose different ports.
+  boost::asio::ip::tcp::acceptor reserved_port_;
+  PortClaim port_claim_;  // keeps the cluster port reserved while no socket is bound to it
 };
 
 }  // namespace warren::server

@@ -18,7 +18,7 @@ namespace warren::server {
 void send_call(PeerNetwork& peers, const std::string& run_dir, const ClusterSettings& settings, cluster::RpcCall call,
                std::function<void(const cluster::RpcResult&)> on_result);
 
-// Requires: the constructor's references outlive it.
+// Performs the I/O with which a new node finds its cluster. Requires: the constructor's references outlive this object.
 class ClusterSearchDriver {
  public:
   // Throws std::runtime_error with a message if the cluster port cannot be opened.
@@ -44,8 +44,8 @@ class ClusterSearchDriver {
   DnsSeeds dns_seeds_;
   PeerNetwork peers_;
   const Instant started_at_;
-  std::optional<cluster::NodeIdentity> identity_;  // the result
-  std::string error_;                              // why there is no result
+  std::optional<cluster::NodeIdentity> identity_;  // the node's identity, once the search has succeeded
+  std::string error_;                              // why the search has failed; empty if it has not
   Instant notify_at_ = 0;  // when to next notify the service manager, which would otherwise abort the start
 };
 

@@ -15,13 +15,14 @@ namespace warren::server {
 using cluster::StoredIdentity;
 
 struct IdentityOnDisk : StoredIdentity {
-  // Describes a problem with one of the two files; empty if they are equal.
+  // Describes a problem with one of the identity file's two copies; empty if the copies are equal.
   std::string error = {};
 };
 
-// Returns nullopt if the directory has no such file. Throws std::runtime_error with a message if neither copy is valid.
+// Reads the node's identity. Returns nullopt if the directory contains no identity file. Throws std::runtime_error with
+// a message if neither copy is valid.
 std::optional<IdentityOnDisk> read_identity(const std::string& data_dir);
-// Replaces both copies, each atomically, and fsyncs them. Returns an error for the operator.
+// Replaces both copies of the identity file, each atomically, and fsyncs them. The error is a message for the operator.
 Result<Done, std::string> write_identity(const std::string& data_dir, const StoredIdentity& stored);
 // Changes the stored identity to that of a disc node. Requires: the data directory contains the definitions.
 Result<Done, std::string> write_disc_identity(const std::string& data_dir);

@@ -20,13 +20,13 @@ struct LocalNode {
 
 // Publishes the address of this node. Errors are ignored: nodes with configured seeds do not need the file.
 void register_node(const std::string& run_dir, const LocalNode& node);
-// Removes the address, unless another process with that name has published it.
+// Removes the published address of node `name`, unless another process has since published that name.
 void unregister_node(const std::string& run_dir, const std::string& name);
 // Returns the registered nodes whose processes are running.
 std::vector<LocalNode> registered_nodes(const std::string& run_dir);
 
-// Resolves NAME, NAME:PORT or HOST:PORT as an operator gives it. Without a port, uses the one that a node of this
-// machine has published, or `default_port`.
+// Resolves a seed that an operator gives as NAME, NAME:PORT or HOST:PORT. If no port is given, uses the port that the
+// named node has published on this machine, or else `default_port`.
 cluster::SeedAddress resolve_seed(const std::string& named, const std::string& run_dir, std::uint16_t default_port);
 
 }  // namespace warren::server

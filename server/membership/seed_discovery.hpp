@@ -25,7 +25,7 @@ std::uint16_t default_seed_port(const ClusterSettings& settings);
 // Periodically resolves cluster_formation.dns.hostname, without blocking.
 class DnsSeeds {
  public:
-  // Gets "ADDRESS:PORT" for each address, the lowest first. Not called when a lookup fails.
+  // Receives "ADDRESS:PORT" for each resolved address, in ascending order. Not called when a lookup fails.
   using Handler = std::function<void(std::vector<std::string>)>;
 
   // Requires: the settings and the executor's context outlive this.
@@ -42,7 +42,7 @@ class DnsSeeds {
   const ClusterSettings& settings_;
   const Instant interval_ms_;
   const Handler on_seeds_;
-  std::shared_ptr<Lookup> lookup_;  // null unless a lookup is running
+  std::shared_ptr<Lookup> lookup_;  // the running DNS lookup, or null
   Instant next_at_ = 0;
 };
 

@@ -21,15 +21,15 @@ struct ScrapedShard {
   const shard::Shard& shard;
 };
 
-// A scrape visits one shard after another, and lets its thread do other work every 0.3 ms. Requires: the threads end
-// before this object does.
+// Collects metrics from one shard after another, yielding to the shard's other work every 0.3 ms. Requires: the shard
+// threads end before this object is destroyed.
 class MetricsScraper {
  public:
   // `process_status` is called on the first shard. `cluster_name`: the default for a cluster whose name is not set.
   MetricsScraper(std::vector<ScrapedShard> shards, std::function<manage::ProcessStatus()> process_status,
                  std::string cluster_name);
 
-  // Callable from any thread. Calls `done` on the thread of the first shard.
+  // Collects the requested metrics. Callable from any thread. Calls `done` on the thread of the first shard.
   void collect(manage::ScrapeRequest request, SamplesHandler done) const;
 
  private:

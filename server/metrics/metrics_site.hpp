@@ -9,10 +9,11 @@
 
 namespace warren::server {
 
-// Collects the values of a scrape and passes them on, from any thread.
+// Collects the metrics for one scrape, and passes them to the handler on any thread.
 using SampleCollector = std::function<void(manage::ScrapeRequest, SamplesHandler)>;
 
-// `log_in`: see HttpSite::on_login. It is not called if the settings require no authentication.
+// Builds the HTTP site that Prometheus scrapes. `log_in` authenticates clients, as HttpSite::on_login; it is not called
+// if the settings require no authentication.
 HttpSite metrics_site(const HttpListenerSettings& http, const MetricsSettings& settings, SampleCollector collect,
                       HttpRequestHandler log_in);
 

@@ -18,8 +18,8 @@
 
 namespace warren::server {
 
-// Admits peers that prove they know the cluster secret. Until then, a connection costs a few KiB for a few seconds.
-// Such connections are limited in number; at the limit, a new one evicts the oldest from the busiest address.
+// Admits peers that prove they know the cluster secret. An unauthenticated connection costs a few KiB for a few
+// seconds. Their number is limited; at the limit, a new connection evicts the oldest one from the busiest address.
 class PeerAcceptor {
  public:
   struct AcceptHandler {
@@ -29,7 +29,7 @@ class PeerAcceptor {
     std::function<void(const std::string& name, const cluster::PeerError& why)> on_refused;
   };
 
-  // Throws std::runtime_error with a message if the port cannot be opened.
+  // Opens the cluster port. Throws std::runtime_error with a message if the port cannot be opened.
   PeerAcceptor(boost::asio::io_context& context, PeerIdentity self, const std::string& address, std::uint16_t port,
                AcceptHandler handler);
   std::uint16_t port() const;
@@ -60,7 +60,7 @@ class PeerAcceptor {
   AcceptHandler handler_;
   boost::asio::ip::tcp::acceptor acceptor_;
   std::shared_ptr<boost::asio::steady_timer> retry_timer_;
-  std::map<std::uint64_t, PendingPeerRef> pending_peers_;  // by number
+  std::map<std::uint64_t, PendingPeerRef> pending_peers_;  // unfinished handshakes, by PendingPeer::number
   Crowd crowd_;
   std::uint64_t last_number_ = 0;
   std::chrono::steady_clock::time_point last_logged_at_{};

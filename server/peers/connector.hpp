@@ -19,15 +19,15 @@ namespace warren::server {
 struct ConnectTarget {
   std::string host;
   std::uint16_t port = 0;
-  std::string name = {};  // the expected node name; empty for any
+  std::string name = {};  // the expected node name; if empty, any name is accepted
   std::chrono::milliseconds timeout{};
-  ShardIndex lane = 0;  // used if the connection is for a lane
+  ShardIndex lane = 0;  // the lane number, if the connection is for a lane
 };
 
 // Makes one connection attempt: resolves the host, connects, and has the peer prove the cluster secret.
 class Connector : public std::enable_shared_from_this<Connector> {
  public:
-  // Called once, with a socket or with null and an error. Never called after cancel().
+  // Receives the result of the attempt: the socket, or null and an error. Called once, and never after cancel().
   using ConnectHandler = std::function<void(std::shared_ptr<FrameSocket>, const cluster::PeerError& error)>;
 
   static std::shared_ptr<Connector> start(boost::asio::io_context& context, const PeerIdentity& self,

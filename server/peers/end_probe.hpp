@@ -16,7 +16,8 @@ namespace warren::server {
 
 class EndProbe : public std::enable_shared_from_this<EndProbe> {
  public:
-  // Calls `ended` once if the port refuses connections. Any other outcome proves nothing and is ignored.
+  // Starts probing the port. Calls `ended` once if the port refuses connections. Any other outcome proves nothing and
+  // is ignored.
   static std::shared_ptr<EndProbe> start(boost::asio::io_context& io, std::string host, std::uint16_t port,
                                          std::function<void()> ended);
   void cancel();

@@ -25,24 +25,28 @@ using FrameBytes = std::shared_ptr<const broker::session::Output>;
 
 FrameBytes make_frame(cluster::PeerFrame kind, std::string_view payload);
 
-// Reads and writes on one io_context. Calls the current handler, but never from inside a call to this class, and never
-// after close(). Output that is sent during a write goes into the next one.
+// A connection to a peer that sends and receives frames on one io_context. The handler is never called from inside a
+// call to this class, or after close(). Output that is sent during a write goes into the next write.
 class FrameSocket : public std::enable_shared_from_this<FrameSocket> {
  public:
   struct FrameHandler {
-    std::function<void(std::string_view)> on_preamble = {};  // called first, once
+    // Called once with the peer's protocol preamble, before any frame.
+    std::function<void(std::string_view)> on_preamble = {};
     std::function<void(cluster::PeerFrame, std::string_view)> on_frame;
-    std::function<void(const std::string& why)> on_closed;  // closed by the peer, or after an error
-    std::function<void()> on_read_end = {};                 // all complete frames of one read have been passed on
-    // Whether other work of the thread may wait a few milliseconds; null means no.
+    // Called when the peer closes the connection, or after an error.
+    std::function<void(const std::string& why)> on_closed;
+    // Called after all complete frames of one read have been passed to on_frame.
+    std::function<void()> on_read_end = {};
+    // Returns whether the socket may keep reading for a few milliseconds while the thread's other work waits. If null,
+    // it may not.
     std::function<bool()> allows_long_turn = {};
   };
 
   explicit FrameSocket(ByteStream stream);
 
-  // Starts to read. Requires: the handler has a function for the preamble.
+  // Starts reading. Requires: handler.on_preamble is set.
   void start(FrameHandler handler);
-  // Passes all further frames to another handler, and allows longer ones.
+  // Passes all further frames to another handler, and raises the payload limit to `payload_bytes_max`.
   void set_handler(FrameHandler handler, std::size_t payload_bytes_max);
   // Closes this object, and returns a new one for the same connection, including its unsent output. Only the thread of
   // `context` may use the new object, and it must call resume() and set_handler() first. Requires: the preamble has
@@ -51,23 +55,24 @@ class FrameSocket : public std::enable_shared_from_this<FrameSocket> {
   void resume();
   void send(FrameBytes bytes);
   void send(std::string bytes);
-  // Writes at once as much as the socket takes. Calls no handler, and leaves errors to the next write. For
-  // DiskCalls::run_meanwhile().
+  // Writes immediately as much as the socket accepts. Calls no handler, and leaves errors to the next write, so another
+  // thread may call it from DiskCalls::run_meanwhile().
   void send_now(FrameBytes bytes);
-  // Sends what a step of the handshake has to send, and begins TLS if the step says so. Returns false if that is
-  // impossible, as when the peer has sent more than the handshake allows.
+  // Sends the output of a handshake step, and begins TLS if the step says so. Returns false if that is impossible, as
+  // when the peer has sent more than the handshake allows.
   [[nodiscard]] bool carry_out(const manage::PeerHandshake::Step& step, TlsSide side);
   std::size_t unsent_bytes() const { return unsent_bytes_; }
   // Returns whether any byte has arrived since the last call.
   bool take_has_received() { return std::exchange(has_received_, false); }
-  // Closes at once, or after the output is written and the peer has had a moment to read it. The handler is not called
-  // any more.
+  // Closes the connection immediately. The handler is not called again.
   void close();
+  // Closes the connection after the output is written and the peer has had a moment to read it. The handler is not
+  // called again.
   void close_when_written();
   bool closed() const { return closed_; }
   // Whether the peer's host closed the connection, as opposed to a network failure.
   bool closed_by_peer() const { return closed_by_peer_; }
-  // Whether one side rejected the other's TLS handshake, or its lack of one.
+  // Whether the TLS handshake failed: one side rejected the other, or only one side uses TLS.
   bool has_tls_failure() const { return has_tls_failure_; }
   // Whether the peer has sent its preamble.
   bool has_preamble() const { return has_preamble_; }
@@ -83,7 +88,7 @@ class FrameSocket : public std::enable_shared_from_this<FrameSocket> {
  private:
   void wait_readable();
   void on_readable();
-  // Reads once, and adds the bytes to the total. Returns whether the socket is open and may have more input.
+  // Reads once, and adds the byte count to `total_bytes`. Returns whether the socket is open and may have more input.
   bool read_some(std::size_t& total_bytes);
   bool process_input();
   bool process_preamble();

@@ -24,8 +24,10 @@ class HeartbeatThread {
 
   // Callbacks that run on the heartbeat thread, at most one per period.
   struct Calls {
-    std::function<void(cluster::DiskStatus)> send;  // sends a heartbeat: the first shard has been blocked for a period
-    std::function<void(cluster::DiskStatus)> report;  // reports a changed status: the first shard is free to take it
+    // Sends a heartbeat on behalf of the first shard, which has been blocked on the disk for a period.
+    std::function<void(cluster::DiskStatus)> send;
+    // Reports a changed disk status to the first shard, while that shard is not blocked.
+    std::function<void(cluster::DiskStatus)> report;
   };
 
   // `shards`: the DiskCalls of all shards, in order. Requires: they and `monitor` outlive this object.
@@ -46,7 +48,7 @@ class HeartbeatThread {
   std::mutex mutex_;
   std::condition_variable wake_;
   bool stopping_ = false;
-  std::thread thread_;  // last, because it uses the other members
+  std::thread thread_;  // declared last, because it uses the other members
 };
 
 }  // namespace warren::server

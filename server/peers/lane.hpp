@@ -14,28 +14,32 @@
 
 namespace warren::server {
 
-// Lane k carries what shard k of either node sends to any shard of the other one, in order and without gaps. It
-// reconnects by itself, and serves until the batch stream is reset. Lives on the thread of its context.
+// Lane k carries the batches that shard k of either node sends to any shard of the other node, in order and without
+// gaps. A lane reconnects by itself, and lasts until the batch stream is reset. It runs on the thread of its
+// PeerContext.
 class Lane : public std::enable_shared_from_this<Lane> {
  public:
-  // No callback is called after close().
+  // The lane's callbacks. None is called after close().
   struct LaneHandler {
     std::function<void(ShardIndex to, shard::ShardBatch&)> on_batch;
     // Called when the lane has closed itself and lost batches. The stream must be reset.
     std::function<void(const std::string& why)> on_broken;
-    std::function<bool()> allows_long_turn;  // see FrameSocket::FrameHandler
+    // Returns whether the lane may keep reading for a few milliseconds while the thread's other work waits.
+    std::function<bool()> allows_long_turn;
   };
 
-  // Requires: the context outlives it, and close() is called before its destruction.
+  // Requires: the context outlives the lane, and close() is called before the lane is destroyed.
   Lane(PeerContext& context, ShardIndex number, LaneHandler handler);
 
-  // Makes a new connection for the stream, or waits for one. Requires: nothing was exchanged in another stream.
+  // Connects the lane for this batch stream, or waits for the peer to connect. Requires: the lane has exchanged nothing
+  // in another stream.
   void open(const AgreedStream& stream);
   // Takes over an authenticated connection. Closes it if the lane is not open.
   void set_socket(std::shared_ptr<FrameSocket> socket);
-  // Queues the batch until the lane is open and connected. After close(), batches are dropped.
+  // Sends the batch to shard `to` of the peer, or queues it until the lane is open and connected. After close(),
+  // batches are dropped.
   void send(ShardIndex to, const shard::ShardBatch& batch);
-  // See PeerNetwork::on_secrets_changed().
+  // Reconnects if the peer authenticated with a cluster secret that this node no longer accepts.
   void on_secrets_changed();
   void reconnect();
   void close();
@@ -57,12 +61,13 @@ class Lane : public std::enable_shared_from_this<Lane> {
   PeerContext& context_;
   const ShardIndex number_;
   const LaneHandler handler_;
-  AgreedStream stream_;                         // valid once there is a connection_
-  std::shared_ptr<PeerConnection> connection_;  // null before open() and after close()
+  AgreedStream stream_;                         // the lane's batch stream; valid once connection_ is set
+  std::shared_ptr<PeerConnection> connection_;  // the connection to the peer; null before open() and after close()
   LaneBuffer buffer_;
-  shard::ReceivedBatches received_;  // counted in buffer_, but not passed on yet
+  // Received batches that buffer_ has counted, but that have not been passed to the handler yet.
+  shard::ReceivedBatches received_;
   boost::asio::steady_timer ack_timer_;
-  bool is_ack_scheduled_ = false;  // the timer runs
+  bool is_ack_scheduled_ = false;  // ack_timer_ is running
   bool is_closed_ = false;
 };
 

@@ -9,17 +9,18 @@
 
 namespace warren::server {
 
-// Lets a lane resume after the last received frame, whatever happens to its connections. One object serves one batch
-// stream; the counts start at zero on both sides.
+// Stores unacknowledged frames, so that a lane can resume after the last received frame when it reconnects. One
+// LaneBuffer serves one batch stream; the frame counts start at zero on both sides.
 class LaneBuffer {
  public:
-  // The limit on unacknowledged bytes, which a single frame may exceed. A shard's flow control stops it long before
-  // this. Large bodies do not count: a frame only refers to them, and many frames may refer to the same one.
+  // The limit on unacknowledged bytes, which a single frame may exceed. Flow control stops a shard long before it
+  // reaches this limit. Large bodies do not count: a frame only refers to them, and many frames may refer to the same
+  // body.
   static constexpr std::size_t kUnackedBytesMax = 512 << 20;
 
   // ---- sending ----
 
-  // Adds a frame. Returns false if that would exceed the limit.
+  // Keeps a frame until the peer acknowledges it. Returns false if that would exceed kUnackedBytesMax.
   [[nodiscard]] bool push(FrameBytes frame);
   // Records that the peer has received `up_to` frames in total. Returns false if that is more than were sent, or fewer
   // than it reported before.
@@ -43,10 +44,10 @@ class LaneBuffer {
 
  private:
   std::deque<FrameBytes> unacked_frames_;
-  std::size_t unacked_bytes_ = 0;  // the bytes copied into those frames
+  std::size_t unacked_bytes_ = 0;  // the size of unacked_frames_, without large bodies
   std::uint64_t acked_ = 0;        // the number of frames acknowledged so far
   std::uint64_t received_ = 0;
-  std::uint64_t last_ack_sent_ = 0;  // at most received_
+  std::uint64_t last_ack_sent_ = 0;  // the value of received_ in the last acknowledgement sent
   std::size_t bytes_since_ack_ = 0;
 };
 

@@ -15,7 +15,8 @@
 
 namespace warren::server {
 
-// The node with the smaller name connects, the other one waits. A newer connection replaces an older one.
+// One connection to a peer. The node whose name sorts first connects, and the other node waits. A newer connection
+// replaces an older one.
 //
 // Either side closes a connection on which it expects input but receives none. TCP does not notice a proxy that
 // acknowledges everything and forwards nothing.
@@ -26,14 +27,16 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
     // Called when both sides have sent their stream state. Returns false to close the connection.
     std::function<bool(const cluster::StreamState& remote)> on_established;
     std::function<void(cluster::PeerFrame, std::string_view)> on_frame;
-    // Whether a frame from the peer is due. If null, one always is, because the peer sends heartbeats.
+    // Returns whether a frame is expected from the peer. If null, input is always expected, because the peer sends
+    // heartbeats.
     std::function<bool()> expects_input = {};
-    // Returns why the process that has sent this stream state must not connect, if there is a reason.
+    // Checks the peer process that sent this stream state. Returns the reason to refuse it, or nullopt to accept it.
     std::function<std::optional<cluster::PeerError>(const cluster::StreamState& remote)> check_process = {};
     // Called when the peer's host closes an established connection.
     std::function<void()> on_closed_by_peer = {};
-    // See FrameSocket::FrameHandler.
+    // Called after all complete frames of one read have been passed to on_frame.
     std::function<void()> on_read_end = {};
+    // Returns whether the socket may keep reading for a few milliseconds while the thread's other work waits.
     std::function<bool()> allows_long_turn = {};
   };
 
@@ -48,13 +51,13 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   void set_socket(std::shared_ptr<FrameSocket> socket);
   // Returns the socket, or null until both sides have sent their stream state.
   FrameSocket* ready() const { return is_established_ ? socket_.get() : nullptr; }
-  // The last refusal, which is cleared when a connection is established.
+  // Why the last connection attempt was refused. Cleared when a connection is established.
   Refusal& refusal() { return refusal_; }
   // Closes the connection and makes a new one.
   void reconnect();
   // Tells the peer why it is refused, and closes the connection. Requires: there is a connection.
   void refuse(const cluster::PeerError& why);
-  // Reconnects if the peer has proven a secret that this node no longer accepts.
+  // Reconnects if the peer authenticated with a cluster secret that this node no longer accepts.
   void on_secrets_changed();
   void close();
 

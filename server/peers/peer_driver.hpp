@@ -16,28 +16,30 @@ namespace warren::server {
 class NodeAdmin;
 class ShardThread;
 
-// Each shard sends and receives batches on its own thread. Everything else but the constructor runs on the thread of
-// the first shard.
+// Connects the shards to the PeerNetwork. Each shard sends and receives batches on its own thread. All other functions,
+// except the constructor, run on the first shard's thread.
 class PeerDriver {
  public:
-  // Opens the cluster port. Throws std::runtime_error with a message if it cannot. Requires: threads and disk outlive
-  // it, and none has started.
+  // Opens the cluster port. Throws std::runtime_error with a message if it cannot. Requires: `threads` and `disk`
+  // outlive the driver, and no thread has started.
   PeerDriver(const cluster::NodeIdentity& identity, PeerSettings settings,
              const std::vector<std::unique_ptr<ShardThread>>& threads, const DiskMonitor& disk);
 
   std::uint16_t port() const { return peers_.port(); }
   // Sends a shard's messages to peers. Called on that shard's thread.
   void apply_effects(ShardIndex from, shard::ShardEffects& effects);
-  // Must be called before any thread starts. `serving` is called on the first shard's thread, with whether clients may
-  // connect.
+  // Sets the NodeAdmin that handles administrative requests. `serving` is called on the first shard's thread, with
+  // whether clients may connect. Must be called before any thread starts.
   void set_admin(NodeAdmin& admin, std::function<void(bool)> serving);
-  // Called before any thread starts. `deliver` is called on the first shard's thread.
+  // Sets the callback that receives the service registry's outputs, on the first shard's thread. Must be called before
+  // any thread starts.
   void set_registry(std::function<void(std::vector<registry::Output>)> deliver) {
     deliver_to_registry_ = std::move(deliver);
   }
-  // Calls `watcher` after each change of the catalog, before operators get their replies, until it returns true.
+  // Calls `watcher` after each change of the catalog, before operators get their replies, until `watcher` returns true.
   void watch_catalog(std::function<bool()> watcher) { catalog_watcher_ = std::move(watcher); }
-  // Must precede the destruction of the disk. Requires: the threads have ended.
+  // Stops the heartbeat thread. Must be called before the DiskMonitor is destroyed. Requires: the shard threads have
+  // ended.
   void stop_heartbeats() { heartbeat_thread_.reset(); }
   PeerNetwork& peers() { return peers_; }
 
@@ -53,13 +55,14 @@ class PeerDriver {
   const DiskMonitor& disk_;
   NodeAdmin* admin_ = nullptr;
   std::function<void(bool)> on_serving_changed_;
-  std::function<void(std::vector<registry::Output>)> deliver_to_registry_;  // null if the registry is disabled
+  // Receives the service registry's outputs; null if the registry is disabled.
+  std::function<void(std::vector<registry::Output>)> deliver_to_registry_;
   std::function<bool()> catalog_watcher_;
   std::uint64_t watched_revision_ = 0;
   const std::chrono::milliseconds heartbeat_;
   std::atomic<bool> accepts_old_peers_ = true;
   PeerNetwork peers_;
-  std::unique_ptr<HeartbeatThread> heartbeat_thread_;  // set once there are peers
+  std::unique_ptr<HeartbeatThread> heartbeat_thread_;  // null until the node has peers
 };
 
 }  // namespace warren::server

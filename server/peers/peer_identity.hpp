@@ -9,7 +9,7 @@
 namespace warren::server {
 
 class TlsContext;
-// Returns the context for the next connection, or null if the node has no certificate.
+// Returns the TLS context for the next connection, or null if the node has no certificate.
 using CurrentTls = std::function<std::shared_ptr<const TlsContext>()>;
 
 struct PeerIdentity : manage::Credentials {

@@ -14,37 +14,39 @@
 
 namespace warren::server {
 
-// Lives on the thread of the first shard.
+// Manages the control connection and the batch stream with one peer. Runs on the first shard's thread.
 class RemoteNode {
  public:
   // Passes the results of the agreement to the lanes of all shards.
   struct StreamHandler {
-    std::function<void(bool has_ended)> on_reset;  // the peer reset the stream, or its process ended
+    // Called when the peer has reset the batch stream, or its process has ended (`has_ended`).
+    std::function<void(bool has_ended)> on_reset;
     std::function<void(const AgreedStream&)> on_agreed;
   };
 
-  // Requires: context and agreement outlive it, and close() is called before its destruction.
+  // Requires: `context` and `agreement` outlive this object, and close() is called before its destruction.
   RemoteNode(PeerContext& context, PeerAddress address, StreamAgreement& agreement, StreamHandler handler);
 
   const PeerAddress& address() const { return address_; }
   bool is_connected() const { return connection_->ready() != nullptr; }
-  // Whether this new connection cannot come from the connected process, which is alive on another host.
+  // Whether this new connection must come from a second process with the peer's name, because the connected process is
+  // still alive on another host.
   bool is_from_second_process(const FrameSocket& socket) const;
   Refusal& refusal() { return connection_->refusal(); }
   // Why this node refused an unauthenticated peer that claimed this name. For display to operators only.
   Refusal& unverified_refusal() { return unverified_refusal_; }
   // Starts connecting. Also checks whether the port refuses connections, which shows that the node is not running.
   void start();
-  // Changes the address of the same node.
+  // Updates the peer's address. Requires: `address` belongs to the same node.
   void update(const PeerAddress& address) { address_ = address; }
   // Takes over an authenticated connection.
   void set_socket(std::shared_ptr<FrameSocket> socket) { connection_->set_socket(std::move(socket)); }
   void send_control(std::string_view bytes);
-  // See FrameSocket::send_now().
+  // Writes a control frame immediately, without calling any handler (FrameSocket::send_now()).
   void send_control_now(const FrameBytes& frame);
-  // Ends the stream, and begins to agree on the next one. The caller must reset the lanes.
+  // Ends the batch stream, and starts negotiating the next one. The caller must reset the lanes.
   void reset_stream();
-  // See PeerNetwork::on_secrets_changed().
+  // Reconnects if the peer authenticated with a cluster secret that this node no longer accepts.
   void on_secrets_changed() { connection_->on_secrets_changed(); }
   void reconnect() { connection_->reconnect(); }
   void close();
@@ -67,9 +69,10 @@ class RemoteNode {
   StreamAgreement& agreement_;
   std::shared_ptr<PeerConnection> connection_;
   std::uint64_t incarnation_ = 0;                           // the incarnation of the last connected process
-  ShardIndex shards_ = 0;                                   // the shard count of that process
-  std::chrono::steady_clock::time_point last_received_at_;  // when that process last sent a frame
-  std::optional<bool> is_version_supported_;                // for that process; nullopt until its first heartbeat
+  ShardIndex shards_ = 0;                                   // the shard count of the last connected process
+  std::chrono::steady_clock::time_point last_received_at_;  // when the peer last sent a frame
+  // Whether this node supports the connected process's version; nullopt until its first heartbeat.
+  std::optional<bool> is_version_supported_;
   std::shared_ptr<EndProbe> probe_;
   bool is_closed_ = false;
   Refusal unverified_refusal_;

@@ -18,17 +18,17 @@ namespace warren::server {
 using RpcOutcome = Result<std::string, cluster::PeerError>;
 using RpcHandler = std::function<void(RpcOutcome)>;
 
-// Sends requests of this node, and keeps those of other nodes until they are answered.
+// Sends this node's RPC requests, and keeps requests from other nodes until they are answered.
 class RpcEndpoint {
  public:
-  // Requires: the context outlives it.
+  // Requires: the context outlives the endpoint.
   explicit RpcEndpoint(PeerContext& context) : context_(context) {}
 
-  // Calls `outcome` once, later, unless the endpoint is closed before.
+  // Sends a request. Calls `outcome` once, later, unless the endpoint is closed first.
   void call(ConnectTarget to, std::string request, RpcHandler outcome);
   // Takes an authenticated connection for one request.
   void accept(std::shared_ptr<FrameSocket> socket);
-  // Answers a request that PeerEvents::asked has reported. Does nothing if the peer has disconnected.
+  // Answers a request that PeerEvents::on_rpc has reported. Does nothing if the peer has disconnected.
   void reply(std::uint64_t rpc_id, std::string_view response);
   // Closes the connections that could still send a request under a secret that this node no longer accepts.
   void on_secrets_changed();

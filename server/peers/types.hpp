@@ -27,8 +27,8 @@ struct PeerAddress {
 struct PeerSettings {
   PeerIdentity identity;
   std::string listen_address;
-  std::uint16_t port = 0;         // 0: any free port
-  std::uint64_t incarnation = 0;  // not 0; differs for every process
+  std::uint16_t port = 0;         // the cluster port; 0 chooses any free port
+  std::uint64_t incarnation = 0;  // identifies this process; never 0
   std::chrono::milliseconds heartbeat{100};
 };
 
@@ -46,7 +46,8 @@ class Refusal {
     reason_ = std::move(reason);
     time_ = std::chrono::steady_clock::now();
   }
-  // Returns nullopt if the last refusal is older than five seconds. A running peer retries much sooner.
+  // Returns the reason for the last refusal, or nullopt if it is older than five seconds. A running peer retries much
+  // sooner.
   std::optional<cluster::PeerError> reason() const {
     return std::chrono::steady_clock::now() - time_ < std::chrono::seconds(5) ? reason_ : std::nullopt;
   }
@@ -63,13 +64,15 @@ struct PeerEvents {
   // The batch stream was reset, and everything in flight in either direction is lost. Called once for every shard.
   // `ended`: the peer's process has ended too.
   std::function<void(NodeId, ShardIndex shard, bool ended)> on_reset;
-  // The connection to that process was closed, its port refuses the next one, and none has been made since.
+  // Called when the connection to this peer process has closed, and its port refuses a new connection.
   std::function<void(NodeId, std::uint64_t incarnation)> on_port_refused;
-  // A connection to this process of the peer is established.
+  // Called when a connection to the peer's process `incarnation` is established.
   std::function<void(NodeId, std::uint64_t incarnation)> on_connected;
-  std::function<void(std::uint64_t rpc_id, std::string request)> on_rpc;  // answered by PeerNetwork::reply
+  // Called with an RPC request from another node. PeerNetwork::reply() sends the answer.
+  std::function<void(std::uint64_t rpc_id, std::string request)> on_rpc;
   std::function<void(LogLine line)> log;
-  // Whether clients of the shard wait for single responses, so that its lanes must keep their turns short.
+  // Returns whether the shard's clients are waiting for individual responses. If so, its lanes must read only briefly
+  // before they yield the thread.
   std::function<bool(ShardIndex)> has_urgent_clients = [](ShardIndex) { return false; };
 };
 
@@ -79,10 +82,11 @@ struct PeerContext {
   PeerIdentity identity;
   std::uint64_t incarnation = 0;
   PeerEvents events;
-  ShardIndex shards = 1;                                       // this node's shard count
-  NodeId self = {};                                            // unset until the node is a member
-  std::uint64_t cluster = 0;                                   // see cluster::StreamState
-  std::shared_ptr<bool> alive = std::make_shared<bool>(true);  // null after close(): no event may be called
+  ShardIndex shards = 1;      // this node's shard count
+  NodeId self = {};           // this node's id; unset until the node is a member
+  std::uint64_t cluster = 0;  // identifies this node's cluster, as in cluster::StreamState
+  // A liveness token for callbacks. It is null after close(), when no event may be raised any more.
+  std::shared_ptr<bool> alive = std::make_shared<bool>(true);
 };
 
 }  // namespace warren::server

@@ -17,8 +17,8 @@ namespace warren::server {
 bool is_open_to_anonymous(const registry::nacos::AdminTask& task, const std::string& user,
                           const broker::Catalog& catalog);
 
-// Returns the operation that does the task, or the reply if there is none. `user`: an administrator, who gets all
-// permissions in a new vhost. `random`: used to name the vhost if the task does not.
+// Returns the operation that does the task, or the HTTP reply if there is no operation to run. `user`: an
+// administrator, who gets all permissions in a new vhost. `random`: used to name the vhost if the task does not.
 Result<manage::OperationRequest, registry::nacos::HttpReply> operation_for(const registry::nacos::AdminTask& task,
                                                                            const std::string& user,
                                                                            const broker::Catalog& catalog,

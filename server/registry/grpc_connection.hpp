@@ -38,12 +38,12 @@ class GrpcConnection final : public RegistryClient, public std::enable_shared_fr
  private:
   // Schedules run(), so that all output of one event loop turn is sent in one write.
   void run_later();
-  // If the work throws, logs the exception and closes the connection.
+  // Calls `work`. If it throws, logs the exception and closes the connection.
   void run_guarded(void (GrpcConnection::*work)());
   // Writes the session's pending output, and waits for the socket as needed.
   void run();
   void read();
-  // Returns false if the connection has failed.
+  // Writes pending output to the socket. Returns false if the connection has failed.
   bool write();
   void set_held_bytes(std::size_t bytes);
 

@@ -43,7 +43,7 @@ class NacosHandler final : public RegistryClient, public HttpHandler {
   void on_login(const RegistryLogin& login);
   void submit(registry::Credentials credentials);
   void run_admin_task(const registry::Token& caller);
-  // Lets a long poll wait for a change of its values.
+  // Holds back the reply to a long poll until one of its configs changes, or the poll times out.
   void hold();
   void reply(registry::nacos::HttpReply reply);
   void set_held_bytes(std::size_t bytes);
@@ -54,8 +54,9 @@ class NacosHandler final : public RegistryClient, public HttpHandler {
   registry::nacos::InputShare share_;
   const registry::nacos::HttpRoute* route_ = nullptr;  // the route of the current request
   registry::nacos::Form form_;
-  registry::nacos::HttpCall call_;     // has no reply during the credential check that precedes the body
-  std::shared_ptr<const bool> login_;  // set while a password is checked
+  // The registry call for the current request. Its `reply` is null during the credential check that precedes the body.
+  registry::nacos::HttpCall call_;
+  std::shared_ptr<const bool> login_;  // non-null while a password check is in progress
   bool is_held_ = false;               // a long poll waits for its reply
   registry::nacos::Text output_;       // the body of the reply, until the client has taken it
   std::size_t held_bytes_ = 0;         // the bytes of `output_` that have been reported to the context

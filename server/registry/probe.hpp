@@ -8,7 +8,8 @@
 
 namespace warren::server {
 
-// Calls `done` once, within two seconds, on the context's thread.
+// Tries to connect to the instance, and calls `done` with the result: once, within two seconds, on the context's
+// thread.
 void start_probe(boost::asio::io_context& context, const registry::Probe& wanted,
                  std::function<void(bool is_reachable)> done);
 

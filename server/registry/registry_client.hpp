@@ -14,15 +14,16 @@
 
 namespace warren::server {
 
-// The result of a password check. With `authenticated`, a null user is the anonymous one.
+// The result of a password check. If the result is `authenticated`, a null `user` means the anonymous user.
 struct RegistryLogin {
   HttpAuth result = HttpAuth::unknown;
   access::PrincipalPtr user = {};
 };
-// Callable from any thread; calls the handler once, on any thread.
+// Checks a registry client's password. Callable from any thread; calls the handler once, on any thread.
 using CheckRegistryLogin = std::function<void(HttpCaller, std::function<void(RegistryLogin)>)>;
 
-// Does the task for an administrator. Callable from any thread; calls the handler once, on any thread.
+// Runs a Nacos administrative task as `user`, an administrator. Callable from any thread; calls the handler once, on
+// any thread.
 using RunAdminTask = std::function<void(registry::nacos::AdminTask, std::string user, std::string address,
                                         std::function<void(registry::nacos::HttpReply)>)>;
 
@@ -39,7 +40,8 @@ struct RegistryContext {
   registry::nacos::SharedState shared = {};
 };
 
-// Only close() closes the connection synchronously. Requires: the context outlives it.
+// One client connection to the service registry. No function but close() closes the connection synchronously. Requires:
+// the RegistryContext outlives this object.
 class RegistryClient {
  public:
   virtual ~RegistryClient() = default;
@@ -48,9 +50,9 @@ class RegistryClient {
   virtual void on(registry::Response response) = 0;
   virtual void on_changed(const registry::ListPtr& list) = 0;
   virtual void on_changed(const registry::Name& value) = 0;
-  // Called about once a second. Returns false if the connection must be closed.
+  // Checks the connection's timeouts. Called about once a second. Returns false if the connection must be closed.
   virtual bool tick(Instant now) = 0;
-  // Sends the client to another node.
+  // Tells the client to move to another node, because this node no longer serves it.
   virtual void end() = 0;
   // Closes the connection. The first call invokes RegistryContext::on_closed.
   virtual void close() = 0;

@@ -24,7 +24,7 @@
 
 namespace warren::server {
 
-// Public functions are callable from any thread.
+// Serves the service registry's HTTP and gRPC ports. Public functions are callable from any thread.
 class RegistryServer {
  public:
   // The gRPC port is the HTTP port plus this offset.
@@ -42,13 +42,13 @@ class RegistryServer {
   // Ends the thread. No callback is called afterwards.
   void join();
   void deliver(std::vector<registry::Output> outputs);
-  // While serving is off, clients are redirected to other nodes.
+  // Turns serving on or off. While it is off, clients are redirected to other nodes.
   void set_serving(bool on);
   void reload_certificates();
   std::vector<cluster::ListenerInfo> listeners() const;
   // Returns the TLS server of the listener on this port, or null if it does not use TLS.
   const TlsServer* tls_at(std::uint16_t port) const;
-  // Sets the number of connections and their limit.
+  // Adds the number of registry connections, and their limit, to `status`.
   void describe(manage::ProcessStatus& status) const {
     status.registry_connections = connection_count_;
     status.registry_connection_limit = connections_max_;
@@ -60,7 +60,7 @@ class RegistryServer {
     bool is_grpc = false;
     boost::asio::ip::tcp::acceptor acceptor;
     std::shared_ptr<TlsServer> tls = nullptr;
-    bool is_paused = false;  // paused after an error, until the next tick
+    bool is_paused = false;  // after an error, the listener accepts no clients until the next tick
   };
 
   std::string open(ListenerSettings where, bool is_grpc);
@@ -71,7 +71,7 @@ class RegistryServer {
   void on_output_held(std::ptrdiff_t bytes);
   void deliver_some();
   void tick();
-  // Returns null if the client has disconnected.
+  // Returns the client with this id, or null if it has disconnected.
   RegistryClient* find(registry::ClientId id) const;
   // Calls work(client) if the client is still connected. If that throws, logs the exception and closes the connection.
   template <class Work>
@@ -84,7 +84,8 @@ class RegistryServer {
 
   const std::size_t connections_max_;
   const Submit submit_;
-  RegistryContext shared_;  // declared before the context, whose handlers own connections
+  // State shared by all connections. Declared before context_, whose handlers own connections.
+  RegistryContext shared_;
   boost::asio::io_context context_{1};
   boost::asio::steady_timer timer_{context_};
   std::list<Listener> listeners_;
@@ -94,9 +95,10 @@ class RegistryServer {
   Crowd strangers_;  // clients that had not authenticated when last checked
   std::atomic<std::size_t> connection_count_ = 0;
   registry::ClientId last_client_ = 0;
-  std::vector<registry::Input> inputs_;       // the inputs collected in this event loop turn
-  std::size_t held_output_bytes_ = 0;         // summed over all clients
-  std::deque<registry::Output> undelivered_;  // if not empty, deliver_some() is posted
+  std::vector<registry::Input> inputs_;  // the inputs collected in this event loop turn
+  std::size_t held_output_bytes_ = 0;    // the unsent output of all clients together
+  // Outputs that have not reached their clients yet. While there are any, a call of deliver_some() is scheduled.
+  std::deque<registry::Output> undelivered_;
   Instant ticked_at_ = 0;
   std::thread thread_;
 };

@@ -7,7 +7,7 @@
 
 namespace warren::server {
 
-// Memory that the process may use: that of the machine, or less if a container or cgroup limits it.
+// Returns the memory that the process may use: the machine's total, or less if a container or cgroup limits it.
 std::uint64_t memory_total_bytes();
 
 // Returns the total memory from the text of /proc/meminfo, or the maximum value if it is missing. An LXC container
@@ -17,7 +17,8 @@ std::uint64_t listed_memory_bytes(std::istream& summary);
 // Returns the lowest memory limit of the process's cgroups and their ancestors, for cgroup v1 and v2, or the maximum
 // value if there is none. `groups`: the text of /proc/self/cgroup. `mount`: where cgroups are mounted.
 std::uint64_t cgroup_memory_limit_bytes(std::istream& groups, const std::string& mount);
-// Returns the lowest CPU quota in the same way, in whole cores and rounded up.
+// Returns the lowest CPU quota of the process's cgroups and their ancestors, rounded up to whole cores. The parameters
+// are those of cgroup_memory_limit_bytes().
 std::uint64_t cgroup_cores_limit(std::istream& groups, const std::string& mount);
 
 std::uint64_t memory_resident_bytes();

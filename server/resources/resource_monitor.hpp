@@ -22,29 +22,31 @@ class ShardThread;
 // Returns the memory watermark and the free disk limit in bytes, as the settings give them for this machine.
 shard::ResourceLimits resource_limits(const Settings& settings);
 
-// Requires: the constructor's references outlive it.
+// Periodically measures memory and disk use for the shards. Requires: the constructor's references outlive this object.
 class ResourceMonitor {
  public:
   ResourceMonitor(boost::asio::io_context& context, const Settings& settings, AmqpListeners& listeners,
                   const NodeDisk& disk, const std::vector<std::unique_ptr<ShardThread>>& threads);
 
-  // Reports to the shards now, and then periodically.
+  // Reports the resource use to the shards now, and then periodically.
   void start();
   void stop() { timer_.cancel(); }
   // Applies the memory watermark and the disk limit of these settings immediately.
   void set_limits(const Settings& settings);
-  // Like set_limits(), for one named setting. The node's settings stay unchanged. Callable from any thread.
+  // Changes the memory watermark or the disk limit at run time, by setting name. The node's settings stay unchanged.
+  // Callable from any thread.
   Result<Done, std::string> apply(const manage::SetSetting& wanted);
   shard::ResourceLimits limits() const { return {memory_limit_bytes_, disk_limit_bytes_}; }
   // Fills in the resource fields of the status. Callable from any thread.
   void describe(manage::ProcessStatus& status) const;
 
  private:
-  // Apply the settings that determine the limits. A limit that is a share of total memory follows changes in the total.
+  // set_memory_limit() and set_disk_limit() compute a limit from the settings. A limit that is a share of total memory
+  // follows changes in the total.
   void set_memory_limit(const Settings& settings);
   void set_disk_limit(const Settings& settings);
   void follow_total_memory();
-  // Reports to the shards, and returns the resident memory that it reported.
+  // Reports the resource use to the shards, and returns the resident memory in that report.
   std::uint64_t report();
   std::uint64_t client_count() const;
   std::uint64_t available_disk_bytes() const;

@@ -18,17 +18,17 @@ struct SettingValue;
 struct Settings;
 
 struct Assignment {
-  std::string name;  // as in rabbitmq.conf
+  std::string name;  // the setting's name, as in rabbitmq.conf
   std::string value;
-  std::string place;           // "file:line", or the name of a variable
+  std::string place;           // where the value was assigned: "file:line", or the name of a variable
   bool has_variables = false;  // "$(NAME)" in the value refers to another setting or an environment variable
 };
 
 class Assignments {
  public:
-  // Replaces an earlier assignment to the same name.
+  // Adds an assignment, replacing any earlier assignment to the same name.
   void set(Assignment assignment);
-  // Removes the earlier assignments to the name, and to the names below it.
+  // Removes the earlier assignments to the name, and to all names that extend it with a dot and further parts.
   void erase(std::string_view name);
   void add_error(std::string_view place, std::string_view why);
   void add_notice(std::string notice) { notices_.push_back(std::move(notice)); }
@@ -55,12 +55,13 @@ class Assignments {
   void drop_overridden();
 
   std::map<std::string, Entry, NumbersInOrder> by_name_;
-  std::map<std::size_t, std::string> errors_;  // keyed by source order
+  std::map<std::size_t, std::string> errors_;  // error messages, keyed by their position in the sources
   std::vector<std::string> notices_;
   std::size_t next_order_ = 0;
 };
 
-// Passes the value to the parser of an applied row. If the value is invalid, reports the valid ones and returns false.
+// Parses the value into `settings` with the row's parser. If the value is invalid, reports the valid values through
+// `value` and returns false. Requires: the row's `use` is `applied`.
 bool parse_setting(const SettingRow& row, std::string_view name, const SettingValue& value, Settings& settings);
 
 // Sets one setting. `last`: the row of the previous call, to recognise the first item of a list. Returns an error

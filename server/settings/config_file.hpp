@@ -15,8 +15,10 @@ struct Settings;
 
 struct ConfigFile {
   enum class Format : std::uint8_t {
-    by_content,        // as RabbitMQ decides: terms if the text begins like a term, otherwise lines
-    erlang_arguments,  // "-rabbit heartbeat 10": the value of the variable `name`
+    // As in RabbitMQ, the text is parsed as Erlang terms if it begins like a term, and otherwise as 'name = value'
+    // lines.
+    by_content,
+    erlang_arguments,  // Erlang arguments such as "-rabbit heartbeat 10", from the variable `name`
   };
 
   std::string name;
@@ -31,7 +33,7 @@ struct ConfigFile {
 Result<Done, std::string> apply_config(const std::vector<ConfigFile>& files, Settings& settings,
                                        const SettingsSource& source = {});
 
-// Sets one setting by its name. Returns an error message.
+// Sets one setting by its name. The error is a message for the operator.
 Result<Done, std::string> apply_setting(Settings& settings, std::string_view name, std::string_view value);
 
 }  // namespace warren::server

@@ -9,9 +9,11 @@
 
 namespace warren::server {
 
-// Both return an error message, or an empty string. Requires: the configuration files have been applied.
+// Applies the environment variables that set credentials. Returns an error message, or an empty string. Requires: the
+// configuration files have been applied.
 std::string apply_credentials(Environment& environment, Settings& settings);
-// Finds variables and arguments that ask for a protection which the node would not have.
+// Looks for variables and Erlang arguments that request a security feature which the node would not provide. Returns an
+// error message, or an empty string. Requires: the configuration files have been applied.
 std::string check_protection(Environment& environment, const Settings& settings);
 
 }  // namespace warren::server

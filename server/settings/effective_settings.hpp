@@ -9,7 +9,8 @@ namespace warren::server {
 
 struct Settings;
 
-// Returns names and values as in a configuration file. Leaves out secrets, TLS files and the first user.
+// Returns the names and values of the settings in effect, written as in a configuration file. Leaves out secrets, TLS
+// files and the first user.
 std::vector<std::pair<std::string, std::string>> effective_settings(const Settings& settings);
 
 // Returns the names of the settings that were added, changed or removed since the start, and that a reload does not

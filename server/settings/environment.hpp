@@ -16,19 +16,19 @@ namespace warren::server {
 
 struct Settings;
 
-// Names are given without the prefix RABBITMQ_, unless noted otherwise. Records which variables were asked for, so that
-// all other ones can be reported.
+// Reads the RABBITMQ_* variables, and records which were read, so that the unused ones can be reported. Functions take
+// names without the prefix RABBITMQ_, unless noted otherwise.
 class Environment {
  public:
   explicit Environment(SettingsSource source) : source_(std::move(source)) {}
 
-  // Reads a file of NAME=value lines. The environment takes precedence over it. Lines that only a shell could evaluate
-  // add a notice, and have no effect. Returns an error if such a line sets credentials, the listen address or the
-  // configuration files, and for a quote that is never closed.
+  // Reads a file of NAME=value lines. The process environment takes precedence over the file. Lines that only a shell
+  // could evaluate add a notice, and have no effect. Returns an error if such a line sets credentials, the listen
+  // address or the configuration files, and for a quote that is never closed.
   Result<Done, std::string> read_file(std::string_view text, std::string_view file_name,
                                       std::vector<std::string>& notices);
 
-  // Returns an empty string if the variable is not set.
+  // Returns the variable's value, or an empty string if it is not set.
   std::string value(std::string_view name);
   // Returns the variable's value, or the content of the file named by NAME_FILE, as used for Docker secrets. Returns an
   // error message if both are set, or if that file is empty or unreadable.
@@ -59,8 +59,8 @@ class Environment {
   };
 
   SettingsSource source_;
-  std::map<std::string, FileVariable> from_file_;  // keyed by the name as written in the file
-  std::set<std::string> used_;                     // full names
+  std::map<std::string, FileVariable> from_file_;  // the variables from rabbitmq-env.conf, by their name in that file
+  std::set<std::string> used_;                     // the full names of the variables that have been read
 };
 
 }  // namespace warren::server

@@ -21,16 +21,18 @@ struct ListenerSettings {
 
 // The keys listeners.tcp.*, listeners.ssl.* and proxy_protocol of rabbitmq.conf.
 struct AmqpListenerSettings {
-  std::vector<ListenerSettings> listeners;  // if empty, Settings::listen_address and amqp_port are used
+  // The AMQP listeners. If empty, Settings::listen_address and Settings::amqp_port are used.
+  std::vector<ListenerSettings> listeners;
   TlsSettings tls;
   bool has_keepalive = true;    // tcp_listen_options.keepalive
   bool proxy_protocol = false;  // clients send a PROXY header (v1 or v2) first
   // The networks whose PROXY headers are trusted, such as "10.0.0.0/8"; empty for all.
   std::vector<std::string> proxy_networks;
-  // ssl_cert_login_from: the user name in a client's certificate, for the mechanism EXTERNAL
+  // The field of a client's certificate that supplies the user name for the EXTERNAL mechanism (ssl_cert_login_from).
   enum class CertificateName : std::uint8_t { distinguished_name, common_name, subject_alternative_name };
   CertificateName user_from = CertificateName::distinguished_name;
-  // ssl_cert_login_san_type and ssl_cert_login_san_index: which of the alternative names, counted within its type
+  // The type of subject alternative name that supplies the user name (ssl_cert_login_san_type).
+  // `alternative_name_index` selects one of the names of that type (ssl_cert_login_san_index).
   enum class AlternativeName : std::uint8_t { dns, ip, email, uri, other_name };
   AlternativeName alternative_name = AlternativeName::dns;
   std::size_t alternative_name_index = 0;
@@ -39,7 +41,7 @@ struct AmqpListenerSettings {
 // The keys management.* or prometheus.* of rabbitmq.conf. HTTP and HTTPS may both be enabled.
 struct HttpListenerSettings {
   bool enabled = true;
-  // If empty, the default port is used, provided that AMQP uses its default port.
+  // The addresses to listen on. If empty, the default port is used, provided that AMQP uses its default port.
   std::vector<ListenerSettings> listeners;
   bool has_address = false;  // the operator has chosen the address of a listener
   TlsSettings tls;
@@ -48,27 +50,29 @@ struct HttpListenerSettings {
   bool compress = true;                     // compress responses for clients that accept gzip
   int idle_timeout_ms = 60'000;       // the time limit for the next request, for its body, and for reading the response
   int requests_per_connection = 100;  // the connection closes after this many requests
-  std::vector<std::string> allowed_origins;  // cors.allow_origins: "https://example.com" or "*"
+  // The origins that CORS allows, such as "https://example.com" or "*" (cors.allow_origins).
+  std::vector<std::string> allowed_origins;
   std::vector<std::string> allowed_hosts;  // names accepted in the Host header besides the machine's own; empty for all
   int cors_max_age_s = 1800;
   int login_lifetime_s = 8 * 3600;  // the lifetime of a login cookie
-  bool takes_tokens = false;        // the oauth2 backend is in use, so headers may be long; not a setting
-  bool refuses_passwords = false;   // disable_basic_auth
+  bool takes_tokens = false;        // allow long headers for OAuth 2 tokens; set if the oauth2 backend is in use
+  bool refuses_passwords = false;   // refuse password authentication (disable_basic_auth)
   std::string content_security_policy =
       "default-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'self'";  // csp.policy
-  std::string transport_security;              // hsts.policy; empty sends no such header
-  std::map<std::string, std::string> headers;  // headers.*, by the name of the HTTP header
+  std::string transport_security;              // the Strict-Transport-Security header (hsts.policy); omitted if empty
+  std::map<std::string, std::string> headers;  // additional response headers (headers.*), by header name
   std::string rabbitmqadmin_file;              // the file served as /cli/rabbitmqadmin, if any
 };
 
 // The registry.* keys that configure the registry's listeners.
 struct RegistryListenerSettings {
-  HttpListenerSettings http;  // only listeners and TLS; without a listener the registry is off
+  // Only the listeners and TLS settings are used. Without a listener, the registry is disabled.
+  HttpListenerSettings http;
   std::size_t connections_max = 20'000;
   std::int64_t idle_timeout_ms = 20'000;
 };
 
-// Other keys of prometheus.*.
+// The prometheus.* settings that do not concern the listeners.
 struct MetricsSettings {
   std::string path = "/metrics";
   bool per_object = false;   // the default path reports a series for each object

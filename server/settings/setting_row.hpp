@@ -30,7 +30,7 @@ struct SettingRow {
   std::string_view kind;
   // The help text; empty for an old name of another setting. For a setting that is not applied, the reason.
   std::string_view description;
-  // Sets members of Settings. Returns false for an invalid value. Null if the setting is not applied.
+  // Parses the value into `settings`. Returns false for an invalid value. Null if the setting is not applied.
   bool (*parse)(const SettingValue& value, Settings& settings);
   Use use = Use::applied;
 };
@@ -47,7 +47,7 @@ std::vector<SettingGroup> setting_groups();
 
 struct FoundSetting {
   const SettingRow* row;
-  std::string_view item;  // see SettingValue
+  std::string_view item;  // the text that matched the row's placeholder: "bob" in "loopback_users.bob"
 };
 std::optional<FoundSetting> find_setting(std::string_view name);
 

@@ -18,8 +18,8 @@ struct ValueText {
     if (expected != nullptr) *expected = std::move(valid_values);
     return false;
   }
-  // Extends the report of a parser that has just failed, for a caller that accepts more than that parser. Returns
-  // false.
+  // Appends to the description of valid values after a parser has failed, for a caller that accepts additional values.
+  // Always returns false.
   bool add_to_expected(std::string_view more) const {
     if (expected != nullptr) expected->append(more);
     return false;

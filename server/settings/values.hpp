@@ -38,7 +38,8 @@ std::string range_text(Number least, Number most, bool is_exceeded) {
   return fmt::format("from {} to {}", least, most);
 }
 
-// `unit` names what the number counts, such as "seconds", for the error message.
+// Parses a number from `least` to `most` into `out`. `unit` names what the number counts, such as "seconds", for the
+// error message.
 template <class Number>
 bool parse_number(const ValueText& value, Number least, Number most, Number& out, std::string_view unit = {}) {
   Number number{};
@@ -61,7 +62,7 @@ bool parse_milliseconds(const ValueText& value, Number least, Number most, Numbe
 // Whether the value of a variable turns something on: "yes", "true" or "1".
 inline bool is_yes(std::string_view text) { return text == "yes" || text == "true" || text == "1"; }
 
-// Checks the value of an enumeration.
+// Returns whether the value is one of `words`. If not, reports them as the valid values.
 bool is_one_of(const ValueText& value, const std::vector<std::string_view>& words);
 
 template <class Choice, std::size_t kCount>
@@ -76,7 +77,7 @@ bool parse_choice(const ValueText& value, const std::pair<std::string_view, Choi
 
 bool is_not_empty(const ValueText& value);
 
-bool parse_flag(const ValueText& value, bool& out);         // true or false
+bool parse_flag(const ValueText& value, bool& out);         // accepts "true" or "false"
 bool parse_text(const ValueText& value, std::string& out);  // accepts any non-empty string
 bool parse_text(const ValueText& value, Secret& out);
 // Parses a regular expression for names.
@@ -92,7 +93,7 @@ bool parse_bytes(const ValueText& value, std::uint64_t& out, std::uint64_t least
 bool parse_address(const ValueText& value, std::string& out);
 // Parses "5672" or "127.0.0.1:5672"; the part after the last colon is the port.
 bool parse_listener(const ValueText& value, ListenerSettings& out);
-// Checks the name of a seed node.
+// Returns whether the value is a valid name for a seed node.
 bool is_seed_node(const ValueText& value);
 // Parses a log level. RabbitMQ's levels "alert" and "emergency" are read as critical.
 bool parse_log_level(const ValueText& value, LogLevel& out);

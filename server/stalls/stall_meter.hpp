@@ -28,7 +28,7 @@ class StallMeter {
  public:
   static constexpr Instant kStall_ms = 250;
   static constexpr Instant kPeriod_ms = 50;           // the time between two samples
-  static constexpr Instant kRemembered_ms = 300'000;  // see manage::StallCounts::last_long
+  static constexpr Instant kRemembered_ms = 300'000;  // how long counts() reports the last long stall
 
   explicit StallMeter(ShardIndex shards) : explained_(shards) {}
 
@@ -45,10 +45,11 @@ class StallMeter {
     manage::StallTimes times = {};
   };
 
-  // Returns the explained times of the stall that began at `progress_at`, discarding samples of an earlier stall.
+  // Returns the time that samples have attributed to each cause of the stall that began at `progress_at`, discarding
+  // samples of an earlier stall.
   manage::StallTimes& explained_since(ShardIndex shard, Instant progress_at);
 
-  std::vector<Explained> explained_;  // by shard
+  std::vector<Explained> explained_;  // the sampled causes of each shard's latest stall, indexed by shard
   manage::StallCounts counts_;
   Instant last_long_at_ = 0;
 };

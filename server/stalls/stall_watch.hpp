@@ -15,7 +15,7 @@
 
 namespace warren::server {
 
-// Thread-safe. The functions for one shard run on the thread of that shard.
+// Detects stalled shard threads. Thread-safe. A function that takes a shard index must run on that shard's thread.
 class StallWatch {
  public:
   explicit StallWatch(ShardIndex shards);
@@ -23,7 +23,7 @@ class StallWatch {
   StallWatch& operator=(const StallWatch&) = delete;
   ~StallWatch();
 
-  // Watches the calling thread until leave(). Requires: it runs `context` in between, and never afterwards.
+  // Watches the calling thread until leave(). Requires: the thread runs `context` until then, and never afterwards.
   void enter(ShardIndex shard, boost::asio::io_context& context, DiskCalls& calls);
   void leave(ShardIndex shard);
   // Called when the shard finishes a piece of work. Logs a stall if the previous call was long ago.
@@ -39,11 +39,11 @@ class StallWatch {
   struct Watched {
     std::atomic<Instant> progress_at = kNever;
     std::atomic<bool> is_woken = false;          // the shard was woken and has not responded yet
-    boost::asio::io_context* context = nullptr;  // null while the shard's thread is not running
+    boost::asio::io_context* context = nullptr;  // the shard's event loop; null while its thread is not running
     DiskCalls* calls = nullptr;
     pid_t thread_id = 0;
     clockid_t cpu_clock = 0;
-    // The values at the last check.
+    // The shard's progress time and CPU time at the last check().
     Instant checked_progress_at = kNever;
     Instant checked_cpu_ms = 0;
   };
@@ -57,7 +57,7 @@ class StallWatch {
   std::vector<Watched> shards_;
   StallMeter meter_;
   bool is_stopping_ = false;
-  std::thread thread_;  // last, because it uses the other members
+  std::thread thread_;  // declared last, because it uses the other members
 };
 
 }  // namespace warren::server

@@ -8,9 +8,9 @@
 
 namespace warren::server {
 
-// Lives on the shard's thread for one step, and logs a line if the step took far longer than it has charged. Reading
-// the CPU time takes a system call, so this does nothing unless the variable WARREN_AUDIT_WORK is set, as the tenant
-// fuzzer does.
+// Measures one step on the shard's thread, and logs a line if the step took far more CPU time than it charged to its
+// work budget. Reading the CPU time takes a system call, so this does nothing unless the variable WARREN_AUDIT_WORK is
+// set, as the tenant fuzzer does.
 class WorkAudit {
  public:
   explicit WorkAudit(const shard::ShardInput& input) {

@@ -8,9 +8,9 @@
 namespace warren::server {
 
 struct ListenAddress {
-  std::string address;     // "::" stands for all addresses, also on a machine without IPv6
+  std::string address;     // the IP address; "::" means all addresses, even on a machine without IPv6
   std::uint16_t port = 0;  // 0 chooses a free port
-  bool only_ipv6 = false;  // "::" does not accept IPv4
+  bool only_ipv6 = false;  // if set, "::" does not accept IPv4 clients
   bool is_shared = false;  // the port may be shared with acceptors for which share_port() was called
 };
 
@@ -18,7 +18,7 @@ struct ListenAddress {
 // the reason.
 std::string bind_acceptor(boost::asio::ip::tcp::acceptor& acceptor, const ListenAddress& where);
 
-// Lets a later acceptor with `is_shared` bind the same port. Each client reaches the one with the more specific
+// Lets a later acceptor with `is_shared` bind the same port. Each client reaches the acceptor with the more specific
 // address.
 void share_port(boost::asio::ip::tcp::acceptor& acceptor);
 

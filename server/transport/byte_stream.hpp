@@ -17,13 +17,13 @@
 
 namespace warren::server {
 
-// Output for one system call.
+// The buffers to write in one system call.
 class WriteBuffers {
  public:
   // Skips the first `sent` bytes, which earlier calls have sent.
   explicit WriteBuffers(std::size_t sent = 0) : skip_(sent) {}
 
-  // Requires: !full().
+  // Appends a buffer without copying it, leaving out bytes that were already sent. Requires: !full().
   void add(const char* data, std::size_t bytes) {
     const std::size_t skipped = std::min(skip_, bytes);
     skip_ -= skipped;
@@ -40,7 +40,7 @@ class WriteBuffers {
   const auto& pieces() const { return pieces_; }
 
  private:
-  // Asio passes no more buffers to one system call.
+  // The buffers to write. Asio passes at most 64 to one system call.
   boost::container::static_vector<boost::asio::const_buffer, 64> pieces_;
   std::size_t skip_;
 };
@@ -51,7 +51,8 @@ boost::asio::ip::tcp::endpoint without_mapping(const boost::asio::ip::tcp::endpo
 // Wraps the descriptor, which may be -1, in a socket that owns it. After an error, the socket is not open.
 boost::asio::ip::tcp::socket adopt_socket(boost::asio::io_context& context, int descriptor);
 
-// Never blocks: a call that would have to wait sets would_block. For plain text, the only overhead is a null check.
+// A TCP connection with optional TLS. It never blocks: a call that would have to wait sets would_block. For plain text,
+// the only overhead is a null check.
 class ByteStream {
  public:
   using Error = boost::system::error_code;
@@ -65,17 +66,19 @@ class ByteStream {
   // Creates a stream over an existing TLS session of the same socket, or in plain text if `tls` is null.
   ByteStream(boost::asio::ip::tcp::socket socket, std::unique_ptr<TlsSession> tls);
 
-  // If fewer bytes are read than the buffer holds, there are no more for now.
+  // Reads available input, and returns the byte count. If the buffer is not filled, no more input is available for now.
   std::size_t read_some(boost::asio::mutable_buffer to, Error& error) {
     return tls_ ? tls_->read(to, error) : socket_.read_some(to, error);
   }
-  // Fills the first buffer, then the second one.
+  // Reads available input into `first` and, once that is full, into `second`.
   std::size_t read_some(boost::asio::mutable_buffer first, boost::asio::mutable_buffer second, Error& error);
-  // After would_block, the next call must begin with the same bytes.
+  // Writes as much as the socket accepts, and returns the byte count. After would_block, the next call must begin with
+  // the same bytes.
   std::size_t write_some(const WriteBuffers& buffers, Error& error) {
     return tls_ ? tls_->write(buffers.pieces(), error) : socket_.write_some(buffers.pieces(), error);
   }
-  // Call `handler` with an error code once another read or write is worthwhile, or the stream is closed.
+  // wait_readable() and wait_writable() call `handler` with an error code once another read or write may succeed, or
+  // the stream is closed.
   template <class Handler>
   void wait_readable(Handler handler) {
     if (tls_ && tls_->has_input())
@@ -99,7 +102,7 @@ class ByteStream {
   // Cancels all waits, closes this stream, and returns one for the same connection on another context. After an error,
   // the returned stream is closed too.
   ByteStream move_to(boost::asio::io_context& context);
-  // Closes the connection within seconds if the peer's host has crashed.
+  // Configures the socket so that the connection closes within seconds if the peer's host crashes.
   void detect_dead_peer();
   // Whether the peer has closed or reset the connection, even if its last input is still unread.
   bool has_hung_up();

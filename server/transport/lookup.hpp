@@ -19,7 +19,7 @@ namespace warren::server {
 class Lookup : public std::enable_shared_from_this<Lookup> {
  public:
   using Results = boost::asio::ip::tcp::resolver::results_type;
-  // Called once by the executor, never after cancel().
+  // Receives the result of the lookup. Called once, on the executor, and never after cancel().
   using LookupHandler = std::function<void(boost::system::error_code, const Results&)>;
 
   // Starts a lookup. `vhost`: the vhost whose user named the host; empty for the node's own lookups. Requires: the
@@ -37,7 +37,7 @@ class Lookup : public std::enable_shared_from_this<Lookup> {
   void on_resolved(boost::system::error_code error, Results results);
 
   std::mutex mutex_;
-  std::optional<boost::asio::any_io_executor> executor_;  // nullopt once cancelled
+  std::optional<boost::asio::any_io_executor> executor_;  // runs the handler; nullopt once cancelled
   LookupHandler handler_;                                 // used only on the executor's thread
 };
 

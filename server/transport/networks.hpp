@@ -14,10 +14,11 @@ namespace warren::server {
 
 class Networks {
  public:
-  // Each string is a network or a single address. The error names the invalid string.
+  // Parses a list of networks. Each string is a network or a single address. The error names the invalid string.
   static Result<Networks, std::string> parse(const std::vector<std::string>& texts);
 
-  // An empty list contains every address. IPv4 addresses must not be mapped to IPv6.
+  // Whether the address is in one of the networks. An empty list contains every address. IPv4 addresses must not be
+  // mapped to IPv6.
   bool contains(const boost::asio::ip::address& address) const;
 
  private:

@@ -10,7 +10,7 @@
 
 namespace warren::server {
 
-// Parses the header as it arrives. Keeps at most 107 bytes of it.
+// Parses a PROXY protocol header as it arrives. Keeps at most 107 bytes of it.
 class ProxyHeader {
  public:
   enum class State : std::uint8_t { incomplete, complete, invalid };
@@ -23,8 +23,8 @@ class ProxyHeader {
   std::size_t feed(std::string_view bytes);
 
   State state() const { return state_; }
-  // Returns nullopt if the connection is the proxy's own, such as a health check, or its client has no address.
-  // Requires: the header is complete.
+  // Returns the endpoints of the client's connection to the proxy. Returns nullopt if the connection is the proxy's
+  // own, such as a health check, or its client has no address. Requires: the header is complete.
   const std::optional<Endpoints>& endpoints() const { return endpoints_; }
   // Why the header is invalid.
   const char* error() const { return error_; }
@@ -39,7 +39,7 @@ class ProxyHeader {
   void refuse(const char* why);
 
   State state_ = State::incomplete;
-  std::string header_;             // without the extensions of version 2
+  std::string header_;             // the header bytes received so far, without version 2 extensions
   std::size_t missing_bytes_ = 0;  // version 2: the bytes still expected after the fixed part
   std::optional<Endpoints> endpoints_;
   const char* error_ = "";

@@ -13,22 +13,25 @@
 
 namespace warren::server {
 
-// Shared by many connections. TLS 1.2 or later, no renegotiation, no compression.
+// An OpenSSL context that many connections share. It requires TLS 1.2 or later, and disables renegotiation and
+// compression.
 class TlsContext {
  public:
-  // The error is a message for the operator that names the setting and its file.
+  // A loaded context, or an error message for the operator that names the setting and its file.
   using ReadResult = Result<std::shared_ptr<const TlsContext>, std::string>;
 
-  // For connections between nodes. Both sides present a certificate and verify the other one. No session is resumed.
+  // Loads a context for connections between nodes. Both sides present a certificate and verify the other one. No
+  // session is resumed.
   static ReadResult read(const TlsFiles& files);
-  // For a server. Clients resume sessions with tickets, which cost the server no memory. `section` is the prefix of the
-  // setting names, such as "ssl_options".
+  // Loads a context for a server. Clients resume sessions with tickets, which cost the server no memory. `section` is
+  // the prefix of the setting names, such as "ssl_options".
   static ReadResult read(const TlsSettings& settings, const std::string& section);
 
-  // For a connection to another broker, or to an authentication backend. `section`: where the options come from.
+  // Loads a context for connections to another broker or to an authentication backend. `section` names the source of
+  // the options in error messages.
   static ReadResult read(const shovel::TlsOptions& options, const std::string& section);
 
-  // For connections between nodes that have a pre-shared key. Thread-safe.
+  // Returns the context for connections between nodes that use a pre-shared key. Thread-safe.
   static const TlsContext& for_psk();
 
   explicit TlsContext(std::shared_ptr<SSL_CTX> context) : context_(std::move(context)) {}

@@ -21,8 +21,8 @@ std::chrono::sys_seconds expiry_time(const X509* certificate);
 // missing.
 std::string certificate_user(const X509* certificate, const AmqpListenerSettings& settings);
 
-// Describes a connection after its handshake. The certificate is set if the client has sent one, which is then
-// verified.
+// Describes a client's TLS connection after the handshake. The result includes the client's certificate if it sent one;
+// such a certificate has been verified.
 broker::session::ClientTls describe_client(const SSL* tls, const AmqpListenerSettings& settings);
 
 }  // namespace warren::server

@@ -25,20 +25,20 @@ struct CertificateInfo {
   std::chrono::sys_seconds expires_at;
 };
 
-// Existing connections keep the context with which they began. Functions run on the thread of the io_context, unless
-// noted otherwise.
+// Holds a server's current TLS context, and reloads it when its files change. Existing connections keep the context
+// with which they began. Functions run on the thread of the io_context, unless noted otherwise.
 class TlsServer : public std::enable_shared_from_this<TlsServer> {
  public:
   // Reads the files, and reads them again when they have changed. `section` is the prefix of the setting names, such as
   // "ssl_options". The error is a message for the operator that names the setting and its file.
   static Result<std::shared_ptr<TlsServer>, std::string> open(boost::asio::io_context& context,
                                                               const TlsSettings& settings, const std::string& section);
-  // For connections between nodes, in both directions.
+  // Like the other open(), but for incoming and outgoing connections between nodes.
   static Result<std::shared_ptr<TlsServer>, std::string> open(boost::asio::io_context& context, const TlsFiles& files);
 
   // Returns the context for new connections. Callable from any thread.
   std::shared_ptr<const TlsContext> context() const;
-  // All certificates of certfile and cacertfile, as they are in use. Callable from any thread.
+  // Returns all certificates currently loaded from certfile and cacertfile. Callable from any thread.
   std::vector<CertificateInfo> certificates() const;
   // Returns the certificates' expiry times, for the health checks and metrics of `listener`. Callable from any thread.
   manage::ListenerCertificates expiries(manage::Listener listener) const;

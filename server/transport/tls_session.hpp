@@ -19,8 +19,9 @@ namespace warren::server {
 
 enum class TlsSide : std::uint8_t { connecting, accepting };
 
-// read() and write() first complete the handshake. If a peer triggers TLS messages but does not read them, its input is
-// not read either. On failure, the peer is sent a TLS alert with the reason.
+// One side of a TLS connection. read() and write() first complete the handshake. If a peer triggers TLS messages but
+// does not read them, the session stops reading from that peer. On failure, the peer is sent a TLS alert with the
+// reason.
 class TlsSession {
  public:
   using Error = boost::system::error_code;
@@ -28,15 +29,16 @@ class TlsSession {
 
   // Requires: the socket does not block, and outlives the session. The process ignores SIGPIPE.
   TlsSession(const TlsContext& context, TlsSide side, int socket);
-  // With a pre-shared key in place of certificates.
+  // Creates a session that authenticates with a pre-shared key instead of certificates.
   TlsSession(const Secret& key, TlsSide side, int socket);
 
   // Requires the server's certificate to match this name or address. Call it before the handshake. Returns false if the
   // name is invalid.
   bool expect_server(const std::string& name);
-  // Carries out the handshake alone, and leaves later input in the socket. Sets would_block until it is done.
+  // Performs only the handshake, and leaves later input in the socket. Sets would_block until the handshake is done.
   void shake_hands(Error& error);
-  // Like a socket, these set would_block, eof or the socket's error; and protocol_error after a failure of TLS.
+  // Reads decrypted input, and returns the byte count. read() and write() set `error` to would_block, eof or the
+  // socket's error, or to protocol_error after a TLS failure.
   std::size_t read(boost::asio::mutable_buffer to, Error& error);
   // Sends full TLS records, as many as the socket takes at once. After would_block, the next call must begin with the
   // same bytes.

@@ -20,13 +20,14 @@ struct PlacedQueue {
   NodeId owner;
   std::vector<NodeId> in_sync;
   QueueId whole;      // the id of the whole queue, shared by all its partitions
-  std::string vhost;  // `vhost` and `name` are converted to printable text
+  std::string vhost;  // the vhost's name; like `name`, it is converted to printable text
   std::string name;
   broker::QueueType type = broker::QueueType::classic;
   // A replica that may still hold messages that the owner has lost to disk damage.
   struct LastReplica {
     NodeId node;
-    bool is_unmerged = false;  // otherwise it is only awaited by a repair
+    // The owner has not merged this replica's messages yet. If false, the replica is needed only for a repair.
+    bool is_unmerged = false;
   };
   std::vector<LastReplica> last_replicas = {};
 

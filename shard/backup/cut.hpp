@@ -30,7 +30,7 @@ struct CutQueue {
 };
 
 struct CutQueues {
-  std::vector<CutQueue> queues;  // omits queues that have no record on disk
+  std::vector<CutQueue> queues;  // the queues that were read; omits those with no record on disk
   std::vector<MissingQueue> missing;
 };
 

@@ -13,7 +13,8 @@
 
 namespace warren::shard {
 
-// Lists of queues need no limit of their own, because the maximum RPC size bounds them.
+// The limit on the queue lists in backup RPCs. It is effectively unlimited, because the maximum RPC size already bounds
+// them.
 inline constexpr std::size_t kBackupQueuesMax = std::numeric_limits<std::uint32_t>::max();
 
 // A queue or partition that the backup requests from its owner, as described by the backup's definitions.
@@ -36,7 +37,7 @@ struct WantedQueue {
 // A queue that its owner cannot supply for the backup.
 struct MissingQueue {
   QueueId id;
-  std::string reason;  // why, as a clause of the error message for the operator
+  std::string reason;  // why the queue is missing, as a clause of the error message for the operator
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -58,7 +59,7 @@ struct BackupRequest {
   NodeId writer;              // the node that writes the backup
   std::uint64_t attempt = 0;  // a random id, shared by all steps of one backup attempt
   BackupStep step = BackupStep::mark;
-  std::vector<WantedQueue> queues = {};  // set only for BackupStep::cut
+  std::vector<WantedQueue> queues = {};  // the queues to read; set only for BackupStep::cut
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {

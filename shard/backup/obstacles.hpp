@@ -15,7 +15,8 @@ class Obstacles {
   // The report names at most this many queues per reason, and only counts the rest.
   static constexpr std::size_t kNamedMax = 1000;
 
-  // Adds a reason, worded as a clause. The overload without a queue is for a problem of the backup as a whole.
+  // Adds a reason why the backup is incomplete, worded as a clause. The overload without a queue is for a problem of
+  // the backup as a whole.
   void add(const std::string& reason) { queues_[reason]; }
   void add(const std::string& reason, const PlacedQueue& queue) {
     queues_[reason].insert(queue.text());

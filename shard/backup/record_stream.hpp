@@ -30,7 +30,7 @@ class RecordStreamReader {
   const std::map<QueueId, std::uint64_t>& counts() const { return counts_; }
 
  private:
-  // Returns whether recovery can read the record.
+  // Checks one record and counts its messages. Returns whether recovery could read the record.
   bool accept(persist::StoreTable table, std::string_view key, std::string_view value);
 
   ByteBuffer rest_;

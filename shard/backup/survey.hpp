@@ -19,7 +19,8 @@ enum class QueueRole : std::uint8_t { none, candidate, owner };
 struct SurveyedQueue {
   Epoch epoch;
   QueueRole role = QueueRole::none;
-  std::shared_ptr<const broker::SlotMap> slots = {};  // null if the queue is not a partition
+  // The assignment of slots to partitions; null if the queue is not a partition.
+  std::shared_ptr<const broker::SlotMap> slots = {};
 };
 
 // The epoch of each durable queue and this node's role for it, as seen by one shard or, after merge(), the whole node.
@@ -35,7 +36,7 @@ struct Survey {
 // Surveys the queues assigned to shard `index` out of `count` shards. Takes time linear in the number of all queues.
 Survey survey_shard(const Shard& shard, ShardIndex index, ShardIndex count);
 
-// A checksum by which nodes compare slot maps. Zero for null.
+// Returns a checksum by which nodes compare slot maps, or zero if `slots` is null.
 std::uint32_t digest_of(const broker::SlotMap* slots);
 
 // Returns a clause that explains why the backup cannot take the queue from this node, or an empty string if it can.

@@ -102,7 +102,7 @@ class ControlPlane final : public ControlPort {
   void publish(const broker::CatalogChanges& changes, const std::optional<std::string>& user);
 
   ShardParts shard_;
-  std::map<ShardIndex, cluster::QueueSizes> sizes_of_shards_;  // last reported by each other shard
+  std::map<ShardIndex, cluster::QueueSizes> sizes_of_shards_;  // the queue sizes that each other shard last reported
   ControllerHost host_;
   Instant last_step_ms_ = 0;
   Instant next_probe_at_ms_ = 0;

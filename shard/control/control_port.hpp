@@ -39,7 +39,7 @@ class ShardQueries;
 class ShardSender;
 struct PendingMessages;
 
-// The inputs that drivers give only to shard 0, and that concern only the control plane.
+// The shard inputs that drivers give only to shard 0, and that concern only the control plane.
 using ControlInput = std::variant<ControlReceived, PortRefused, PeerConnected, RpcReceived, AdminProposal, SetServing,
                                   SetListeners, ForceRecovery, TakeSnapshot, RegistryInputs, DiskMeasured>;
 

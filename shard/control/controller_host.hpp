@@ -77,7 +77,8 @@ class ControllerHost {
   // The catalog's counters before the last forced recovery applied the rest of the log.
   CommittedCounters committed_counters() const { return committed_counters_; }
 
-  // Requires: all committed items are applied.
+  // Runs the timers of the controller and the registry, and continues a snapshot. Requires: all committed items are
+  // applied.
   void tick(Instant now);
   Instant deadline(Instant now) const;
 
@@ -105,12 +106,12 @@ class ControllerHost {
   // Decodes a snapshot. If this version of Warren cannot decode it, calls halt() and returns false.
   bool read_snapshot(const raft::Snapshot& snapshot, cluster::ControllerSnapshot& content, broker::CatalogImage& image,
                      registry::RegistryStore& store);
-  // Call after this snapshot has replaced the catalog.
+  // Updates the controller and the stored state. Call after this snapshot has replaced the catalog.
   void on_snapshot_applied(const raft::Snapshot& snapshot, cluster::ControllerSnapshot content, Instant now);
   // Sets fatal_error() because this version cannot decode `what`, which the cluster committed at log index `index`. The
   // node must stop, or its catalog would differ from that of its peers.
   void halt(std::string_view what, raft::Index index);
-  // Why the node must stop; empty: it may continue.
+  // Why the node must stop; empty if it may continue.
   const std::string& fatal_error() const { return fatal_error_; }
   // Records that a node was added or removed, or changed its state, in the catalog. take_nodes_changed() returns and
   // clears the flag.
@@ -167,7 +168,7 @@ class ControllerHost {
     raft::Index index = 0;
     cluster::ControllerSnapshot content = {};
     std::vector<registry::SharedRecord> registry = {};  // records not yet appended to `bytes`
-    std::string bytes = {};                             // set when the builder has written everything
+    std::string bytes = {};  // the encoded snapshot; set when the builder has written everything
   };
 
   bool keeps_definitions() const { return settings_.identity.kind == broker::NodeKind::disc || has_become_disc_node_; }
@@ -203,7 +204,7 @@ class ControllerHost {
   std::optional<cluster::MembershipService> membership_service_;
   Ring<PendingPersist> pending_persists_;
   WriteNumber unsynced_write_ = 0;         // the last WAL write that was reported to Raft as persisted before its fsync
-  std::optional<QueueManifest> manifest_;  // only on a ram node or witness
+  std::optional<QueueManifest> manifest_;  // the stored list of this node's queues; only on a ram node or witness
   // The definitions on disk and their log index, if a received snapshot is stored but not applied yet.
   std::optional<std::vector<broker::DefinitionWrite>> pending_snapshot_;
   raft::Index pending_snapshot_index_ = 0;
@@ -213,9 +214,10 @@ class ControllerHost {
   // The DivergentQueue records stored for snapshots that are not applied yet, by key.
   std::map<std::string, DivergentQueue> divergent_;
   std::set<std::string> unreplayed_;   // the keys of all DivergentQueue records on disk
-  raft::Index last_stored_index_ = 0;  // log entries up to this one may be on disk
+  raft::Index last_stored_index_ = 0;  // the highest log index that may be on disk
   raft::LogId applied_;
-  // The log entry after which there are changes that are in neither the log nor a snapshot; 0: none.
+  // The log index after which the catalog contains changes that are in neither the log nor a snapshot; 0 if there are
+  // no such changes.
   raft::Index unlogged_after_ = 0;
   bool has_baseline_ = false;  // the baseline of the forced recovery in progress has been recorded
   CommittedCounters committed_counters_;

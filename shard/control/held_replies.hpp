@@ -48,7 +48,7 @@ class HeldReplies {
     broker::SessionMessage message;
   };
 
-  std::vector<Revision> applied_;  // by shard
+  std::vector<Revision> applied_;  // the catalog revision that each shard has applied, indexed by shard
   Ring<HeldReply> held_;
 };
 

@@ -14,7 +14,7 @@
 
 namespace warren::shard {
 
-// Requires: the constructor's arguments outlive this.
+// Connects the service registry to the controller. Requires: the constructor's arguments outlive this object.
 class RegistryHost {
  public:
   using Writes = std::vector<broker::DefinitionWrite>;
@@ -24,8 +24,9 @@ class RegistryHost {
     Now now;
     bool is_serving = false;
     bool has_alarm = false;
-    EventPublisher* events = nullptr;  // null: drop events, because client publishes take priority
-    LogLines* log = nullptr;           // null: nothing is logged
+    // Publishes the registry's events. If null, events are dropped, because client publishes take priority.
+    EventPublisher* events = nullptr;
+    LogLines* log = nullptr;  // receives log lines; if null, nothing is logged
   };
 
   RegistryHost(const ShardSettings& settings, const broker::Catalog& catalog)
@@ -34,7 +35,7 @@ class RegistryHost {
   const registry::RegistryStore& store() const { return store_; }
   const registry::Registry& registry() const { return registry_; }
 
-  // Requires: recovery has found no undecodable record.
+  // Loads the registry from the stored records. Requires: recovery has found no undecodable record.
   void restore(const cluster::RaftStateRecords& records);
 
   // ---- inputs; on_control() and on_admin_reply() return whether the input was for the registry ----
@@ -65,8 +66,8 @@ class RegistryHost {
  private:
   registry::Connection process() const { return {identity_.self, identity_.incarnation}; }
   Writes take_changes(bool are_own);
-  // Forwards the heartbeats of registered instances to the Raft leader, through other nodes if necessary. `leader`:
-  // none if this node cannot reach a leader with a majority.
+  // Forwards the heartbeats of registered instances to the Raft leader, through other nodes if necessary. `leader` is
+  // unset if this node cannot reach a leader with a majority.
   void send_beats(std::vector<registry::RecordId> beats, NodeId leader, const cluster::Controller& controller);
 
   const cluster::NodeIdentity& identity_;

@@ -15,7 +15,7 @@
 
 namespace warren::shard {
 
-// The name of the file with the discarded definitions, in the data directory, is this prefix, the time and ".json".
+// The prefix of the file in the data directory that stores the discarded definitions. The time and ".json" follow it.
 inline constexpr std::string_view kDiscardedDefinitionsPrefix = "discarded-definitions-";
 
 class SplitReport {
@@ -28,13 +28,15 @@ class SplitReport {
   // recovery begins, before the rest of the log is applied. Returns the baseline's record, which a disc node must
   // store.
   broker::DefinitionWrite take_baseline();
-  // Call before a snapshot replaces the catalog, on disk or in memory. `registry`: the node's current registry store.
+  // Determines which definitions the snapshot `next` discards. Call before it replaces the catalog, on disk or in
+  // memory. `registry`: the node's current registry store.
   void on_snapshot(const broker::CatalogImage& next, const registry::RegistryStore& next_registry,
                    const registry::RegistryStore& registry, const cluster::Controller& controller);
 
   // Adds the file and the log lines to `effects`, if a snapshot has discarded anything in this step.
   void collect_effects(const Now& now, ShardEffects& effects);
-  // Returns the event once. Call it only when the node has rejoined, or the event would not reach other nodes.
+  // Returns and clears the pending event about the resolved split brain. Call it only when the node has rejoined, or
+  // the event would not reach other nodes.
   std::optional<cluster::SplitResolved> take_event() { return std::exchange(event_, std::nullopt); }
   // Whether an event is pending, and this node has adopted the winner's catalog.
   bool has_event() const { return event_ && catalog_.counters().generations.current() == reported_generation_; }
@@ -45,7 +47,8 @@ class SplitReport {
   std::optional<manage::Baseline> baseline_;
   std::uint64_t reported_generation_ = 0;  // generation of the last snapshot that discarded something
   std::string winner_;
-  std::optional<manage::DiscardedDefinitions> discarded_;  // kept until collect_effects() at the end of the step
+  // The definitions that a snapshot discarded in this step, until collect_effects() takes them.
+  std::optional<manage::DiscardedDefinitions> discarded_;
   std::optional<cluster::SplitResolved> event_;
 };
 

@@ -30,8 +30,8 @@ struct Step {
   StepAllowance allowance;
 };
 
-// Tracks only the publishes that are in flight, and which targets are blocked. See invariants 3 and 4 in
-// docs/internals/dead-letters.md.
+// Publishes dead letters to their target queues. Tracks only the publishes that are in flight, and which targets are
+// blocked. See invariants 3 and 4 in docs/internals/dead-letters.md.
 class DeadLetterPublisher {
  public:
   using Commands = std::vector<broker::AddressedCommand>;
@@ -41,7 +41,8 @@ class DeadLetterPublisher {
                       Step& step, ChangedSources& changed)
       : catalog_(catalog), removals_(removals), thresholds_(thresholds), step_(step), changed_(changed) {}
 
-  // See DeadLetterService::start().
+  // Sets the address to which targets send confirms, `self`. Sequence numbers start after `last_sequence`, so that
+  // those of an earlier process are not reused.
   void start(SessionRef self, std::uint64_t last_sequence);
 
   // Whether the vhost, or the source, has credit to route more messages before earlier ones are confirmed. New messages
@@ -51,7 +52,7 @@ class DeadLetterPublisher {
   std::size_t in_flight_bytes() const { return in_flight_.total_bytes(); }
 
   // Publishes the dead letter to one target, or parks the message if that target is blocked. Takes over one of the
-  // message's in-flight claims.
+  // message's claims. A dead message has one claim per target, and stays in its queue until all have ended.
   void publish(const SourcePtr& source, const broker::DeadMessage& dead, const broker::MessageRef& dead_letter,
                bool needs_confirm, const broker::QueueDefinition& queue, Commands& commands);
 
@@ -62,7 +63,8 @@ class DeadLetterPublisher {
   // Call when a chunk read of the queue has finished. Targets that may have been waiting for it retry immediately.
   void on_read_ended(QueueId queue);
 
-  // Calls take(ConfirmedPublisher&) for each publisher, and handles the publishes that it returns.
+  // Calls take(ConfirmedPublisher&) for both internal publishers, and processes the outcomes of the EndedPublishes that
+  // `take` returns.
   template <class Take>
   void end_publishes(const Take& take) {
     on_ended(take(repeating_));
@@ -87,15 +89,16 @@ class DeadLetterPublisher {
   struct Target {
     explicit Target(broker::RouteBasis basis) : route(basis) {}
 
-    broker::RouteBasis route;  // the route basis of all the target's messages; unknown if they differ
-    std::size_t copies = 0;    // publishes in flight
+    // Whether the target's messages were routed with current definitions; unknown if the messages differ in this.
+    broker::RouteBasis route;
+    std::size_t copies = 0;  // the number of publishes in flight to this target
     std::size_t claims_in_flight = 0;
     std::size_t late_copies = 0;
-    // publishes that the target did not accept; parked once no claim is in flight.
+    // Publishes that the target did not accept. They are parked once no publish with a claim is in flight.
     std::map<std::uint64_t, Copy> returned = {};
-    // sources with messages parked for this target, including sources that have since left.
+    // The sources with messages parked for this target, including sources that have since left the shard.
     Ring<SourcePtr> sources = {};
-    std::size_t burst = kBurstMax;  // number of claims to send in the next burst of retries
+    std::size_t burst = kBurstMax;  // the number of parked messages to send in the next burst of retries
     bool has_accepted = false;      // the target has accepted a publish since the last burst began
     Instant delay_ms = 0;
     Instant retry_at = kNever;  // the time under which the target is listed in due_
@@ -115,9 +118,11 @@ class DeadLetterPublisher {
             Commands& commands);
   void return_credit(Copy& copy);
   void on_ended(const ConfirmedPublisher::EndedPublishes& ended);
-  // Call when no claim of the target is in flight any more.
+  // Parks the publishes that the target did not accept, and sets the size and time of the next burst of retries. Call
+  // when no publish with a claim is in flight to the target any more.
   void end_burst(QueueId id, Target& target);
-  // Schedules the next burst, unless one is in flight. Erases a target that has nothing left.
+  // Schedules the target's next burst of retries, unless a burst is in flight. Erases the target if it has no parked
+  // messages or publishes left.
   void continue_at(QueueId id, Target& target, Instant at);
   void send_burst(QueueId id, Target& target, Commands& commands);
   // Retries the first message that the source has parked for the target. Returns false if that is not possible now.
@@ -130,9 +135,9 @@ class DeadLetterPublisher {
   Step& step_;
   ChangedSources& changed_;
   SessionRef self_;
-  ConfirmedPublisher repeating_{kRepeatingChannel};  // for publishes with a claim
-  ConfirmedPublisher once_{
-      broker::kAtMostOnceChannel};  // for the rest, whose confirms only return credit and count losses
+  ConfirmedPublisher repeating_{kRepeatingChannel};  // for publishes that are repeated until confirmed
+  // Sends the publishes that are never repeated. Their confirms only return credit and count losses.
+  ConfirmedPublisher once_{broker::kAtMostOnceChannel};
   std::uint64_t last_tag_ = 0;
   FlatMap<std::uint64_t, Copy> copies_;
   VhostShares in_flight_;  // the bytes of copies_, by vhost

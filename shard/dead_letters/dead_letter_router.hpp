@@ -22,7 +22,7 @@ broker::MessageRef build_dead_letter(const Source& source, broker::DeathReason r
 bool needs_confirm(const Source& source, const broker::Message& message);
 
 struct RoutedDeadLetter {
-  broker::MessageRef dead_letter = {};  // null: the exchange does not exist
+  broker::MessageRef dead_letter = {};  // the message to publish; null if the exchange does not exist
   std::vector<const broker::QueueDefinition*> targets = {};
   std::size_t cycles = 0;  // number of matching queues that were left out because they would form a cycle
   std::vector<ExchangeId> histories = {};  // exchanges that record the dead letter in their history

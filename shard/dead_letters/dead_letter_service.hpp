@@ -28,8 +28,8 @@ class DeadLetterService {
                     broker::RemovalRecorder& removals, const Thresholds& thresholds);
   ~DeadLetterService();
 
-  // Targets send their confirms to `self`. Sequence numbers start after `last_sequence`, because the numbers of an
-  // earlier process must not be reused.
+  // Starts the service. Target queues send their confirms to `self`. Sequence numbers start after `last_sequence`,
+  // because the numbers of an earlier process must not be reused.
   void start(SessionRef self, std::uint64_t last_sequence);
 
   struct Conditions {
@@ -45,20 +45,22 @@ class DeadLetterService {
 
   // Queues append their rejected publishes to this list, and run() consumes it.
   std::vector<broker::RejectedPublish>& rejected_publishes() { return rejected_publishes_; }
-  // Must be called after each Queue::end_batch().
+  // Picks up the queue's new dead messages. Must be called after each Queue::end_batch().
   void on_batch_ended(const LocalQueue& queue, broker::QueuePhase phase);
-  // Handles the event of DeadMessages::end_batch().
+  // Called when a batch's dead messages are replicated, with the event that DeadMessages::end_batch() produced.
   void on_replicated(const broker::Delivery& event);
   // Takes over the in-memory dead messages of a deleted queue. Returns how many of the queue's dead messages are not
   // lost.
   std::size_t adopt(const LocalQueue& queue);
-  // Must be called when a queue leaves the shard. The queue's next owner republishes its unconfirmed dead letters.
+  // Forgets a queue's dead messages. Must be called when the queue leaves the shard. The queue's next owner republishes
+  // its unconfirmed dead letters.
   void on_queue_left(QueueId queue);
 
   // ---- inputs from the targets ----
 
   void on_reply(const broker::QueueEvent& event);
-  // Events after which replies may be lost; see the ConfirmedPublisher functions of the same names.
+  // These three functions end the publishes whose confirms may have been lost through a peer failure or an owner
+  // change; see the ConfirmedPublisher functions of the same names.
   void on_peer_reset(NodeId node);
   void on_forwarded_lost(NodeId node);
   void on_owner_changes(std::span<const broker::OwnerChanged> moves, bool missed);

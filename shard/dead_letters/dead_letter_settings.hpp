@@ -7,7 +7,8 @@
 
 namespace warren::shard {
 
-// Outlives its queue if the queue is deleted before all of its dead messages have been published.
+// A queue's dead-lettering configuration. It outlives the queue if the queue is deleted before all of its dead messages
+// have been published.
 struct DeadLetterSettings {
   std::string queue_name;
   broker::DeadLetterTarget target;

@@ -13,17 +13,20 @@
 
 namespace warren::shard::dead_letters {
 
-// Shared by turns, timers and unconfirmed publishes, so a source may outlive its messages.
+// A queue with dead messages, as the dead-letter service tracks it. Routing turns, timers and unconfirmed publishes
+// share a Source, so it may outlive its messages.
 struct Source {
   Source(QueueId id, VhostId in) : queue(id), vhost(in) {}
 
   QueueId queue;
   VhostId vhost;
-  broker::DeadMessages* dead = nullptr;                // null: the messages are finished, or have left the shard
-  std::unique_ptr<broker::DeadMessages> orphans;       // owns `dead` if the messages do not belong to a queue
-  std::shared_ptr<const DeadLetterSettings> settings;  // null if the queue is delayed
+  // The queue's dead messages; null once they are finished or have left the shard.
+  broker::DeadMessages* dead = nullptr;
+  std::unique_ptr<broker::DeadMessages> orphans;  // owns `dead` if the messages do not belong to a queue
+  // The queue's dead-lettering configuration; null for a delayed queue.
+  std::shared_ptr<const DeadLetterSettings> settings;
   bool is_delayed = false;
-  bool is_published_once = false;  // the messages are rejected publishes
+  bool is_published_once = false;  // the messages are rejected publishes, which need no confirm
   bool is_at_rest = false;         // the queue is frozen, and cannot remove finished messages; see broker::is_at_rest()
 
   // ---- for the publisher ----
@@ -37,14 +40,14 @@ struct Source {
   bool has_timer = false;                 // a retry of the source's unroutable messages is scheduled
   bool is_changed = false;                // the source is listed in ChangedSources
   bool is_slow = false;                   // routing the source's last message took more than one attempt
-  std::optional<Revision> unroutable_in;  // the catalog's revision when the timer was set
-  Instant progressed_at = 0;              // when an orphan was last finished, or the first one was added
+  std::optional<Revision> unroutable_in;  // the catalog revision when the retry timer was set
+  Instant progressed_at = 0;              // when the first of `orphans` was added, or one was last finished
   std::size_t retried = 0;                // number of unroutable messages in the last retry
   Position last_orphan = 0;               // numbers the rejected publishes, which have no position in their queue
   // This source's contributions to the totals in Sources.
   std::size_t record_bytes = 0;
   std::size_t recurring_bytes = 0;
-  std::size_t orphan_bytes = 0;  // zero unless the source's orphans are stuck
+  std::size_t orphan_bytes = 0;  // the size of `orphans` while they make no progress; otherwise zero
 };
 using SourcePtr = std::shared_ptr<Source>;
 

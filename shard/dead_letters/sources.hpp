@@ -46,7 +46,7 @@ class Sources {
   std::size_t orphan_bytes() const { return stuck_orphans_.total_bytes(); }
 
  private:
-  // Updates the sums with the source's current sizes.
+  // Updates the per-vhost memory totals with the source's current sizes.
   void count(Source& source);
   // Drops and counts the source's newest orphans, as long as they are stuck and exceed their memory limit.
   void trim_orphans(Source& source, Instant now);

@@ -10,8 +10,9 @@
 
 namespace warren::shard::dead_letters {
 
-// A message that dies in 1,000 queues becomes 1,000 dead letters, and each of those may go to 1,000 queues. So each
-// published copy is charged too. A step exceeds its allowance by at most one dead letter.
+// The budget for dead-lettering work in one step. A message that dies in 1,000 queues becomes 1,000 dead letters, and
+// each of those may go to 1,000 queues. So each published copy is charged too. A step exceeds its allowance by at most
+// one dead letter.
 class StepAllowance {
  public:
   static constexpr std::int64_t kUnits = 4 * WorkBudget::kStepUnits;
@@ -20,7 +21,7 @@ class StepAllowance {
 
   bool is_spent() const { return units_left_ <= 0; }
   // Whether retries must stop. They may use only the first half of the allowance, so that a recovering target does not
-  // delay the others.
+  // delay other targets.
   bool is_spent_for_retries() const { return units_left_ <= kUnits / 2; }
   void spend(std::uint64_t units) { units_left_ -= static_cast<std::int64_t>(units); }
 

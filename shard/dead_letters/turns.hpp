@@ -16,10 +16,11 @@
 
 namespace warren::shard::dead_letters {
 
-// A queue routes one message per turn. See invariant 5 in docs/internals/dead-letters.md.
+// Schedules the routing of dead messages fairly: each queue routes one message per turn. See invariant 5 in
+// docs/internals/dead-letters.md.
 class Turns {
  public:
-  // All references outlive the Turns.
+  // The components that Turns uses. Requires: they outlive it.
   struct Parts {
     const broker::Catalog& catalog;
     DeadLetterRouter& router;
@@ -39,7 +40,8 @@ class Turns {
   void offer(const SourcePtr& source);
   void run(Rng& rng, const HostEffects& effects);
 
-  // See the DeadLetterService functions of the same names.
+  // has_work() and has_later_work() say whether run() has work now or in the next step. deadline() is the time of the
+  // next retry of unroutable messages.
   bool has_work() const;
   bool has_later_work() const { return !with_turns_.empty() || has_slow_turns(); }
   Instant deadline() const { return retries_.empty() ? kNever : retries_.begin()->first; }
@@ -60,7 +62,8 @@ class Turns {
   static bool can_route(const Source& source);
   bool has_slow_turns() const { return !slow_.empty() && !parts_.step.conditions.is_congested; }
   void retry_unroutable();
-  // Returns whether the source's unroutable messages have returned to the front.
+  // Retries the source's unroutable messages before their timer fires, if the catalog has changed. Returns whether it
+  // did.
   bool retry_early(Source& source) const;
   // Routes the source's next message, or begins to. Returns true if the message is done, so that the next may follow.
   bool take_turn(const SourcePtr& source, bool is_slow_turn, Rng& rng, const HostEffects& effects);
@@ -69,13 +72,14 @@ class Turns {
   bool continue_route(SlowRoute& slow, Rng& rng, const HostEffects& effects);
   std::optional<RoutedDeadLetter> route(const Source& source, broker::DeathReason reason,
                                         const broker::Message& message, broker::ResumableRoute& progress, Rng& rng);
-  // Publishes the routed dead letter to its targets. Takes over the message's in-flight claim.
+  // Publishes the routed dead letter to its targets. Takes over the claim that keeps the dead message in its queue.
   void publish(const SourcePtr& source, broker::DeadMessage dead, const broker::Message& message,
                RoutedDeadLetter routed, const HostEffects& effects);
 
   Parts parts_;
   std::map<VhostId, Ring<SourcePtr>> sources_;  // the sources that wait for a turn; no list is empty
-  RoundRobin<VhostId> with_turns_;              // each key of sources_ is here or in without_credit_
+  // The vhosts that may route now. Each key of sources_ is either here or in without_credit_.
+  RoundRobin<VhostId> with_turns_;
   std::set<VhostId> without_credit_;
   std::vector<SourcePtr> postponed_;  // sources that wait for congestion to end
   std::map<VhostId, SlowVhost> slow_;

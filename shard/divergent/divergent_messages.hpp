@@ -30,7 +30,8 @@ struct HeldMessages {
   DivergentQueue queue;
   mirror::Mirror messages;
   broker::PagedMessages paged{messages};
-  broker::PositionSet reserved;                                    // covers every position that `messages` ever held
+  // Positions that the queue and its mirror must not use; covers every position that `messages` ever held.
+  broker::PositionSet reserved;
   std::uint64_t count = 0;                                         // the number of messages in `messages`
   manage::ReplayObstacle obstacle = manage::ReplayObstacle::none;  // why the replay waits, for `doctor`
 };

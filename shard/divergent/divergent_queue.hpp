@@ -40,7 +40,8 @@ struct EpochSpan {
 
 struct DivergentQueue {
   std::string vhost;
-  broker::QueueDefinition definition;  // from the discarded generation; find_divergent_queues() may change the owner
+  // The queue's definition in the discarded generation. find_divergent_queues() may change its owner.
+  broker::QueueDefinition definition;
   Epoch last_epoch = {};               // the last epoch of the discarded generation
   std::vector<EpochSpan> epochs = {};  // the epochs whose messages are divergent
   bool is_new = false;                 // the winning generation lacks the queue, so all its messages are divergent
@@ -53,7 +54,8 @@ struct DivergentQueue {
 
 // Describes the changes that a node discards when it follows another generation.
 struct DiscardedChanges {
-  bool has_own_generation = false;      // if false, the winner had only missed some log entries
+  // The node had started a generation of its own. If false, the winner had only missed some log entries.
+  bool has_own_generation = false;
   std::uint64_t common_generation = 0;  // the last generation that both logs share; see GenerationHistory::current()
 };
 
@@ -79,7 +81,7 @@ std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former,
                                                   NodeId self, Epoch stored_epoch);
 
 broker::DefinitionWrite divergent_queue_write(const DivergentQueue& queue);
-// Returns nothing if a record cannot be decoded.
+// Decodes the stored DivergentQueue records. Returns nullopt if one of them cannot be decoded.
 std::optional<std::vector<DivergentQueue>> read_divergent_queues(const cluster::RaftStateRecords& records);
 
 }  // namespace warren::shard

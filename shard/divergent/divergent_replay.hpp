@@ -53,7 +53,7 @@ class DivergentReplay {
   // a queue with a short x-expires would be gone again before the next attempt.
   void on_queue_changed(const broker::QueueDefinition& queue);
   bool idle() const { return replays_.empty(); }
-  // When step() has work, or kNever.
+  // The time at which step() is next due, or kNever.
   Instant deadline() const { return due_.empty() ? kNever : due_.begin()->first; }
   // Continues a limited number of the replays that are due. Appends their publishes to `commands`.
   void step(const Now& now, std::vector<broker::AddressedCommand>& commands, const HostEffects& effects);
@@ -78,11 +78,13 @@ class DivergentReplay {
   struct QueueReplay {
     HeldMessages& held;
     ConfirmedPublisher publisher;
-    // Not published yet; may still list unreadable messages that were removed.
+    // The positions that are not published yet; may still list unreadable messages that were removed.
     std::deque<broker::PositionRange> unsent = {};
-    std::map<Position, ConfirmedPublisher::Publish> repeats = {};  // rejected or unanswered; resent before `unsent`
-    std::vector<broker::PositionRange> settled = {};               // confirmed or unreadable, and not removed yet
-    std::map<Position, broker::MessageRef> loaded = {};            // unsent messages of the chunks that were read
+    // Publishes that were rejected or never answered. They are resent before `unsent`.
+    std::map<Position, ConfirmedPublisher::Publish> repeats = {};
+    // Positions of confirmed or unreadable messages that have not been removed yet.
+    std::vector<broker::PositionRange> settled = {};
+    std::map<Position, broker::MessageRef> loaded = {};  // unsent messages of the chunks that were read
     std::optional<broker::ChunkKey> reading = {};
     std::size_t window = 0;  // limit on unconfirmed messages; 1 after a rejection, then grows with each confirm
     Instant retry_at = 0;    // nothing is published before this time, after a rejection
@@ -116,10 +118,10 @@ class DivergentReplay {
   DivergentMessages& messages_;
   broker::RemovalRecorder& removals_;
   SessionRef self_;
-  std::map<std::uint32_t, QueueReplay> replays_;  // by the channel of their publisher
+  std::map<std::uint32_t, QueueReplay> replays_;  // the running replays, by their publisher's channel
   std::set<std::pair<Instant, std::uint32_t>> due_;
   std::uint32_t last_channel_ = 0;
-  std::deque<ObsoleteRecord> obsolete_;  // ascending by write
+  std::deque<ObsoleteRecord> obsolete_;  // records waiting to be erased, in ascending order of `write`
   Results results_;
 };
 

@@ -18,13 +18,13 @@ class EventPublisher {
   EventPublisher(const broker::Catalog& catalog, InternalPublisher& publisher)
       : catalog_(catalog), publisher_(publisher) {}
 
-  // Publishes the events of each change in order. `user` requested the command; empty: the broker itself. Requires:
-  // called right after the command was applied, because it looks up names in the catalog.
+  // Publishes the events of each change in order. `user` requested the command, and is empty if the broker itself did.
+  // Requires: called right after the command was applied, because it looks up names in the catalog.
   void emit(const broker::CatalogChanges& applied, std::string_view user, const Now& now);
-  // `self` is the name of the node that noticed the event.
+  // Publishes an event about a node. `self` is the name of the node that noticed the event.
   void emit(const cluster::NodeEvent& node_event, std::string_view self, const Now& now);
   bool has_subscribers() const { return subscribed_exchange() != nullptr; }
-  // Requires: has_subscribers().
+  // Publishes the event on behalf of `user`. Requires: has_subscribers().
   void emit(cluster::EventMessage event, std::string_view user, const Now& now) {
     publish(*subscribed_exchange(), std::move(event), user, now);
   }

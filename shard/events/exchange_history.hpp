@@ -47,7 +47,7 @@ class ExchangeHistory {
     std::size_t bytes = 0;            // the total size of the vhost's histories
   };
   struct History {
-    Ring<broker::MessageRef> messages;  // not empty
+    Ring<broker::MessageRef> messages;  // the exchange's recent messages, oldest first; never empty
     std::size_t bytes = 0;
     VhostId vhost;
     std::list<ExchangeId>::iterator place;  // the exchange's entry in Tenant::exchanges

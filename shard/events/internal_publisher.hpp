@@ -18,7 +18,8 @@
 
 namespace warren::shard {
 
-// Requires: the constructor's arguments outlive it.
+// Routes and enqueues the broker's own messages within a work budget. Requires: the constructor's arguments outlive
+// this object.
 class InternalPublisher {
  public:
   InternalPublisher(const broker::Catalog& catalog, broker::Router& router, Rng& rng,
@@ -35,7 +36,7 @@ class InternalPublisher {
   // exchanges. Requires: `exchange` is in the catalog.
   void publish(const broker::Exchange& exchange, broker::MessageRef message);
   bool has_waiting() const { return !lines_.empty(); }
-  // Continues with the waiting messages of the next vhost. Requires: has_waiting().
+  // Publishes waiting messages of the next vhost. Requires: has_waiting().
   void publish_waiting();
 
  private:
@@ -44,7 +45,7 @@ class InternalPublisher {
     broker::MessageRef message;
   };
   struct Line {
-    Ring<Publish> waiting;         // not empty
+    Ring<Publish> waiting;         // the vhost's messages that wait to be routed; never empty
     broker::ResumableRoute route;  // the routing progress of waiting.front()
   };
 

@@ -12,7 +12,7 @@ namespace warren::shard {
 
 struct MirrorEvent {
   std::string_view key;       // routing key of the event
-  NodeId node;                // the affected mirror or the new owner; none: the event is about the queue
+  NodeId node;                // the affected mirror or the new owner; unset if the event is about the whole queue
   std::string_view log_text;  // log text; "{}" stands for the node's name
 };
 

@@ -27,7 +27,7 @@ class Timeline {
   manage::Rows rows() const;
 
  private:
-  // Queues that move between the same nodes within a second share an entry.
+  // One row of the timeline. Queues that move between the same nodes within a second share an entry.
   struct Entry {
     WallMs time = 0;
     std::string text;

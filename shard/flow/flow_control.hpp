@@ -78,11 +78,11 @@ class FlowControl {
   // Tells sessions and queues which nodes have stalled or recovered, and returns the newly stalled nodes. Call in every
   // step, before anything is sent.
   std::vector<NodeId> update_stalled_nodes(Instant now);
-  // Rejects a publish that would wait for a stalled node, and returns whether it did. A publish that the Resender has
-  // numbered is only marked as refused, because its queue must see every number.
+  // Rejects a publish that would wait for a stalled node, and returns whether it did. A publish with a producer
+  // sequence number is only marked as refused, because its queue must see every number.
   bool reject_if_stalled(broker::AddressedCommand& addressed);
 
-  // After changing the alarms through this reference, call update_alarms().
+  // Returns the shard's resource alarms. After changing the alarms through this reference, call update_alarms().
   Alarms& alarms() { return alarms_; }
   const Alarms& alarms() const { return alarms_; }
   // Blocks or resumes publishers, and reports the alarms that have changed to the control plane.
@@ -101,7 +101,7 @@ class FlowControl {
   std::vector<NodeId> failed_elsewhere_;  // nodes with a failed disk, as reported to set_unhealthy_disks()
   std::vector<NodeId> failed_disks_;      // other nodes with a failed disk, and this node during its own disk alarm
   std::map<NodeId, std::size_t> stalled_disks_;     // bytes published to each node since its disk stalled
-  std::map<SessionId, std::set<QueueId>> blocked_;  // publishers, and the queues for which they wait
+  std::map<SessionId, std::set<QueueId>> blocked_;  // publishers blocked by a disk, and the queues they wait for
 };
 
 }  // namespace warren::shard

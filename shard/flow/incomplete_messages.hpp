@@ -28,7 +28,9 @@ class IncompleteMessages {
   static constexpr Instant kProgressTime_ms = 5000;
 
   struct Conditions {
-    std::uint64_t limit_bytes = 0;  // limit for all sessions together; one turn may use twice this, or one message
+    // The limit for the incomplete messages of all sessions together. The session whose turn it is may use twice this
+    // limit, or one whole message.
+    std::uint64_t limit_bytes = 0;
     std::uint64_t message_bytes_max = 0;  // maximum size of a message body
     bool has_alarm = false;               // an alarm blocks publishers
     bool operator==(const Conditions&) const = default;

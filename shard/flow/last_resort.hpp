@@ -9,18 +9,20 @@
 
 namespace warren::shard {
 
-// Every kInterval_ms of an alarm, the shard acts: first it drops its caches, and then it closes the connections whose
-// own work the alarm would block for ever. No other connection is closed, because the one that holds the most memory
-// need not have caused the alarm. If the alarm persists, publishers stay blocked.
+// Frees memory during a persistent memory alarm. The shard acts every kInterval_ms: first it drops its caches, and then
+// it closes the connections whose own work the alarm would block for ever. No other connection is closed, because the
+// one that holds the most memory need not have caused the alarm. If the alarm persists, publishers stay blocked.
 class LastResort {
  public:
   static constexpr Instant kInterval_ms = 5000;
 
   struct Measurement {
-    std::uint64_t used_bytes = 0;       // memory used by the whole node
-    std::uint64_t watermark_bytes = 0;  // zero: an operator blocks all publishers, and the node does not lack memory
+    std::uint64_t used_bytes = 0;  // memory used by the whole node
+    // The memory watermark. Zero means that an operator has blocked all publishers, not that the node lacks memory.
+    std::uint64_t watermark_bytes = 0;
   };
-  // Unless the action is `none`, the caller must call choose() next. `drop_caches` comes once per alarm.
+  // What the shard must do after a memory measurement. Unless the action is `none`, the caller must call choose() next.
+  // `drop_caches` comes once per alarm.
   enum class Action : std::uint8_t { none, drop_caches, check_connections };
   Action on_measurement(const Measurement& memory, Instant now);
 
@@ -34,7 +36,7 @@ class LastResort {
   static std::vector<SessionId> choose(std::vector<Holder> holders, std::uint64_t bytes_max);
 
  private:
-  Instant act_at_ = kNever;  // kNever: there is no alarm
+  Instant act_at_ = kNever;  // when the shard acts next; kNever if there is no alarm
   bool has_dropped_caches_ = false;
 };
 

@@ -10,56 +10,68 @@
 
 namespace warren::shard {
 
-// The default values are the ceilings, which apply on a node with plenty of memory. divide_memory() lowers them to fit
-// the memory watermark. shard/README.md lists who waits at each threshold, and what ends the wait.
+// A shard's memory and work limits. The default values are the ceilings, which apply on a node with plenty of memory.
+// divide_memory() lowers them to fit the memory watermark. shard/README.md lists who waits at each threshold, and what
+// ends the wait.
 struct Thresholds {
   static constexpr std::size_t kUnlimitedBytes = std::size_t{1} << 56;
 
   // ---- messages in queues ----
 
-  std::size_t ready_bytes = 32 << 20;           // ready messages in memory; above it, queue tails are paged out
-  std::size_t unacked_bytes = kUnlimitedBytes;  // unacked messages in memory; above it, they are paged out
-  // Deduplication keys; above it, the oldest are forgotten. No alarm frees these, so message_bytes() omits them.
+  // The memory limit for ready messages, above which queue tails are paged out.
+  std::size_t ready_bytes = 32 << 20;
+  // The memory limit for unacked messages, above which they are paged out.
+  std::size_t unacked_bytes = kUnlimitedBytes;
+  // The memory limit for deduplication keys, above which the oldest are forgotten. No alarm frees keys, so
+  // message_bytes() omits this limit.
   std::size_t key_bytes = kUnlimitedBytes;
 
   // ---- publishes on their way to a queue or the disk ----
 
-  std::size_t incomplete_bytes = kUnlimitedBytes;  // bodies that are still arriving; see IncompleteMessages
-  std::size_t unsynced_bytes = 64 << 20;           // WAL writes that await fsync; above it, all publishers wait
+  // The memory limit for message bodies that are still arriving; see IncompleteMessages.
+  std::size_t incomplete_bytes = kUnlimitedBytes;
+  // The limit for WAL writes that await fsync, above which all publishers wait.
+  std::size_t unsynced_bytes = 64 << 20;
   // The bytes that a shard publishes to a stalled disk before it blocks the publishers, so that light traffic is only
   // delayed.
   std::size_t stalled_disk_bytes = 1 << 20;
-  // Unprocessed publishes to one other shard or node; see PublishWindows. The functions below return its multiples.
+  // The limit for unprocessed publishes to one other shard or node; see PublishWindows. The functions below return
+  // multiples of it.
   std::int64_t window_bytes = limits::kPublishWindowBytes;
   // The bytes that each connection may publish to full destinations per wait limit; see SessionHost::use_own_credit().
   std::int64_t own_credit_bytes = limits::kReadBytesMax;
-  // Publishes that must be routed again; see ProvisionalRoutes. The limit applies separately to publishes with and
-  // without confirms.
+  // The limit for publishes that are kept to be routed again; see ProvisionalRoutes. The limit applies separately to
+  // publishes with and without confirms.
   std::size_t provisional_bytes = 32 << 20;
-  std::size_t ending_bytes = 64 << 20;  // publishes to the transient queues of crashed nodes; see EndingQueues
+  // The limit for publishes held for the transient queues of crashed nodes; see EndingQueues.
+  std::size_t ending_bytes = 64 << 20;
 
   // A node with more unprocessed bytes than this is overloaded. At full throughput, a frozen node reaches it in about
   // half a second.
   std::int64_t overloaded_bytes() const { return 4 * window_bytes; }
-  // Above this, the publishes that credit cannot slow down are refused.
+  // The unprocessed bytes for one node above which publishes that credit cannot slow down are refused.
   std::int64_t flooded_bytes() const { return 16 * window_bytes; }
-  // Publishes that the Resender keeps until they are confirmed; above it, their publishers wait.
+  // The limit for publishes that the Resender keeps until they are confirmed. Above it, their publishers wait.
   std::int64_t resender_bytes() const { return 2 * window_bytes; }
-  // Publishes without a Resender number that the QueueGate holds; above it, further ones are refused.
+  // The limit for publishes without a producer sequence number that the QueueGate holds. Above it, further publishes
+  // are refused.
   std::int64_t gate_bytes() const { return 2 * window_bytes; }
-  // Publishes that wait behind OrderBarriers; above it, their publishers wait.
+  // The limit for publishes that wait behind OrderBarriers. Above it, their publishers wait.
   std::int64_t barrier_bytes() const { return window_bytes / 2; }
 
   // ---- replication ----
 
-  std::size_t catch_up_bytes = 64 << 20;  // read by all catch-ups, and not yet acked by the mirrors
-  std::size_t deferred_bytes = 64 << 20;  // catch-up data that all mirrors buffer in order to apply it as a whole
-  // Messages that merges have fetched and not yet stored. Merges run only after a failure, so message_bytes() omits it.
+  // The limit for data that all mirror catch-ups have read, and the mirrors have not acked yet.
+  std::size_t catch_up_bytes = 64 << 20;
+  // The limit for catch-up data that all mirrors buffer in order to apply it as a whole.
+  std::size_t deferred_bytes = 64 << 20;
+  // The limit for messages that replica merges have fetched and not yet stored. Merges run only after a failure, so
+  // message_bytes() omits it.
   std::size_t merge_bytes = 32 << 20;
 
   // ---- dead letters ----
 
-  // docs/internals/dead-letters.md says what happens beyond each of these three.
+  // The memory limits for dead-lettering. docs/internals/dead-letters.md says what happens when each is exceeded.
   std::size_t dead_in_flight_bytes = 64 << 20;        // dead letters that are published and not confirmed
   std::size_t dead_record_bytes = 64 << 20;           // memory that dead messages use even when paged out
   std::size_t dead_orphan_bytes = 64 << 20;           // dead messages without a queue that wait for a stuck target
@@ -73,10 +85,12 @@ struct Thresholds {
   // The memory for the channels and consumers of one vhost. The same limit applies to the vhost's unacked deliveries,
   // and to its unsent output. No alarm frees these, so they are not part of message_bytes().
   std::size_t vhost_channel_bytes = kUnlimitedBytes;
-  // The histories of all x-recent-history exchanges. Every shard has the same messages, so this is for the whole node.
+  // The memory limit for the histories of all x-recent-history exchanges. Every shard has the same messages, so this is
+  // for the whole node.
   std::size_t history_bytes = kUnlimitedBytes;
 
-  // A replication batch of this size occupies a connection for so long that it goes to a majority first.
+  // The size from which a replication batch is sent to a majority of the members first, because it occupies a
+  // connection for a long time.
   std::size_t long_batch_bytes() const { return unsynced_bytes / 2; }
 
   // The memory that the shard's messages take if every place where they can wait is at its threshold. It omits the
@@ -96,9 +110,10 @@ struct WaitingBytes {
 
 // The memory of a node, as last measured.
 struct NodeMemory {
-  std::uint64_t watermark_bytes = 0;  // zero: an operator blocks all publishers, and the node does not lack memory
-  std::uint64_t other_bytes = 0;      // used for anything other than messages
-  std::uint64_t free_bytes = 0;       // unused below the watermark
+  // The memory watermark. Zero means that an operator has blocked all publishers, not that the node lacks memory.
+  std::uint64_t watermark_bytes = 0;
+  std::uint64_t other_bytes = 0;  // memory used for anything other than messages
+  std::uint64_t free_bytes = 0;   // memory that is still unused below the watermark
   ShardIndex shards = 1;
 };
 

@@ -45,7 +45,8 @@ class MessageInspector {
 
   std::list<Browsing> browsings_;
   std::list<MessageJob> running_;
-  std::list<MessageJob> ended_;  // newest last; a queue has at most one job in running_ and ended_ together
+  // Finished jobs, newest last. A queue has at most one job in running_ and ended_ together.
+  std::list<MessageJob> ended_;
   std::vector<QueryResult> results_;
   std::uint64_t last_id_ = 0;
 };

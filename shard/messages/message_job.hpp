@@ -21,21 +21,22 @@ struct JobContext {
   QueueHost& queues;
   SessionRef publisher;  // the address to which destination queues send their confirms
   const Now& now;
-  bool is_congested;  // publishers must wait
+  bool is_congested;  // the shard is congested, so publishers must wait
   HostEffects effects;
 };
 
 class MessageJob {
  public:
-  // `id` also identifies the job's scan, and its lower 32 bits are the job's channel. The job ends when `user` loses a
-  // permission that the job needs. An empty `user` stands for an operator on a node's host.
+  // Creates a job that moves or purges the messages matching `query`. `id` also identifies the job's scan, and its
+  // lower 32 bits are the job's channel. The job ends when `user` loses a permission that the job needs. An empty
+  // `user` stands for an operator on a node's host.
   MessageJob(std::uint64_t id, const broker::Queue& queue, manage::MessageQuery query, std::string user, Instant now);
 
   // Removes the confirmed messages and begins the next batch. Requires: is_running().
   void step(const JobContext& context, WorkBudget& work);
-  // Takes a confirm or a rejection. Ignores events for other jobs.
+  // Handles a destination queue's confirm or rejection. Ignores events for other jobs.
   void on_reply(const broker::QueueEvent& event);
-  // The job ends after its current batch.
+  // Makes the job end after its current batch.
   void cancel() { is_cancelled_ = true; }
   // The time when step() is due, or kNever.
   Instant deadline() const;
@@ -45,7 +46,7 @@ class MessageJob {
   QueueRef queue() const { return queue_; }
   const std::string& user() const { return user_; }
   bool is_running() const { return scan_.has_value(); }
-  // Requires: is_running().
+  // Returns the job's scan over the queue's messages. Requires: is_running().
   broker::MessageScan& scan() { return *scan_; }
   // Returns the job's row in the output of list_message_jobs.
   JsonMap cells(std::string_view queue_name) const;
@@ -54,7 +55,7 @@ class MessageJob {
   struct Selected {
     broker::Priority priority = 0;
     broker::Removal removal;
-    QueueId destination;  // unset if the message is purged
+    QueueId destination;  // the queue to move the message to; unset if it is purged
     bool is_confirmed = false;
   };
 
@@ -70,15 +71,16 @@ class MessageJob {
   manage::MessageQuery query_;
   std::string user_;
   access::UserPermissions permissions_;
-  std::optional<broker::MessageScan> scan_;  // none: the job has ended
+  std::optional<broker::MessageScan> scan_;  // the scan over the queue; nullopt once the job has ended
   std::vector<Selected> batch_;
-  ConfirmedPublisher publisher_;  // tags are indexes of batch_, which is kept until nothing is unconfirmed
+  // Publishes the moved messages. Its tags are indexes into batch_, which is kept until no publish is unconfirmed.
+  ConfirmedPublisher publisher_;
   Instant stepped_ms_ = 0;
   std::int64_t next_batch_us_;  // earliest start of the next batch under the rate limit
-  std::uint64_t total_;         // ready messages at the start
+  std::uint64_t total_;         // the number of ready messages when the job started
   std::uint64_t scanned_ = 0;
   std::uint64_t done_ = 0;
-  std::uint64_t skipped_ = 0;   // expired messages, and dead letters without an origin
+  std::uint64_t skipped_ = 0;   // skipped messages: expired ones, and dead letters without an origin
   std::uint64_t repeated_ = 0;  // messages consumed or dropped while their copy was unconfirmed
   std::string error_;
   bool is_held_ = false;  // the queue's gate made the job wait in the last step

@@ -16,8 +16,9 @@
 
 namespace warren::shard {
 
-// Every publish is returned exactly once, by one of the functions that return EndedPublishes; a reply that comes later
-// is ignored. The caller limits the number of publishes, and decides whether and when to repeat one.
+// Tracks the broker's own publishes until their outcome is known. Every publish is returned exactly once, by one of the
+// functions that return EndedPublishes; a reply that comes later is ignored. The caller limits the number of publishes,
+// and decides whether and when to repeat one.
 class ConfirmedPublisher {
  public:
   struct Publish {
@@ -25,7 +26,8 @@ class ConfirmedPublisher {
     bool redelivered = false;
     std::uint64_t tag = 0;  // opaque; lets the caller identify the publish
     broker::PublishOrigin origin = broker::PublishOrigin::client;
-    broker::RouteBasis route = {};  // by default, the publish is rejected if its queue is missing
+    // Whether the route used current definitions. With the default, the publish is rejected if its queue is missing.
+    broker::RouteBasis route = {};
   };
   enum class Outcome : std::uint8_t {
     confirmed,
@@ -33,13 +35,14 @@ class ConfirmedPublisher {
     unknown,   // the reply may be lost, so the queue may or may not have stored the message
   };
   struct EndedPublish {
-    Publish publish;  // ready to be repeated: marked as redelivered if the outcome is unknown
+    Publish publish;  // the original publish, ready to be repeated; marked as redelivered if the outcome is unknown
     QueueId queue;
     Outcome outcome = Outcome::unknown;
   };
-  using EndedPublishes = std::vector<EndedPublish>;  // in the order of publishing
+  using EndedPublishes = std::vector<EndedPublish>;  // publishes with their outcomes, in publishing order
 
-  // Publishers that share a session need different channels. Sequence numbers start after `last_sequence`.
+  // Creates a publisher on `channel`. Publishers that share a session need different channels. Sequence numbers start
+  // after `last_sequence`.
   explicit ConfirmedPublisher(broker::ChannelRef channel, std::uint64_t last_sequence = 0)
       : channel_(channel), last_sequence_(last_sequence) {}
 
@@ -79,23 +82,24 @@ class ConfirmedPublisher {
       visit(at->second.publish.tag, at->second.queue);
     }
   }
-  // When the oldest publish was sent that report_late() has not reported yet; kNever if there is none.
+  // Returns the send time of the oldest publish that report_late() has not reported yet, or kNever if there is none.
   Instant first_unreported_at() const {
     const auto next = sent_.upper_bound(last_late_);
     return next == sent_.end() ? kNever : next->second.sent_at;
   }
 
   std::size_t unconfirmed() const { return sent_.size(); }
-  // When the oldest unconfirmed publish was sent. Requires: there is one.
+  // When the oldest unconfirmed publish was sent. Requires: unconfirmed() > 0.
   Instant oldest_sent_at() const { return sent_.begin()->second.sent_at; }
 
  private:
   struct SentPublish {
     Publish publish;
     QueueId queue;
-    Instant sent_at = 0;  // does not decrease with the sequence number
+    Instant sent_at = 0;  // when the publish was sent; never earlier than the previous publish
     NodeId owner;
-    NodeId former_owner = {};  // set if the queue has moved once since the publish; either owner may then reply
+    // The previous owner, if the queue has moved once since the publish. Either owner may then reply.
+    NodeId former_owner = {};
   };
 
   static EndedPublish end(SentPublish& sent, Outcome outcome);
@@ -105,7 +109,7 @@ class ConfirmedPublisher {
   broker::ChannelRef channel_;
   std::uint64_t last_sequence_;
   std::uint64_t last_late_ = 0;                // the last sequence number that report_late() has reported
-  std::map<std::uint64_t, SentPublish> sent_;  // by sequence number
+  std::map<std::uint64_t, SentPublish> sent_;  // unconfirmed publishes, by sequence number
 };
 
 }  // namespace warren::shard

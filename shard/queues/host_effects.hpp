@@ -21,7 +21,8 @@ namespace warren::shard {
 // the call.
 struct HostEffects {
   std::vector<broker::AddressedCommand>& queue_commands;
-  std::vector<broker::AddressedCommand>& requeued_commands;  // were held back; older than queue_commands
+  // Commands that were held back and are now released. They are older than queue_commands.
+  std::vector<broker::AddressedCommand>& requeued_commands;
   std::vector<broker::AddressedEvent>& session_events;
   std::vector<broker::CatalogProposal>& proposals;
   std::vector<broker::HistoryMessage>& history;
@@ -33,12 +34,12 @@ struct HostEffects {
   std::vector<broker::ChunkRequest>& loads;
   std::uint64_t next_write = 1;  // number of the WAL write that will contain `wal`
   broker::DurableWrites durable = {};
-  std::vector<QueueId>* queues_of_events = nullptr;  // see QueueEffects
+  std::vector<QueueId>* queues_of_events = nullptr;  // if not null, names the queue of each of events_when_durable
   std::span<const NodeId> stalled = {};              // nodes that do not process what they are sent
-  std::span<const NodeId> overloaded = {};           // see ReplicatorEffects
-  bool is_disk_behind = false;                       // see MirrorEffects
-  std::size_t deferred_bytes_max = SIZE_MAX;         // see MirrorHostEffects
-  std::size_t long_batch_bytes = SIZE_MAX;           // see ReplicatorEffects
+  std::span<const NodeId> overloaded = {};           // nodes whose backlog far exceeds the flow control window
+  bool is_disk_behind = false;                       // the local disk cannot keep up, so mirrors refuse batches
+  std::size_t deferred_bytes_max = SIZE_MAX;         // the limit for the catch-up data that all mirrors buffer
+  std::size_t long_batch_bytes = SIZE_MAX;           // a batch of this size goes to a majority of the members first
 
   mirror::MirrorHostEffects of_mirrors() const {
     return {.wal = wal,

@@ -10,7 +10,7 @@
 namespace warren::shard {
 
 struct KeyEviction {
-  broker::PagedMessages* replica = nullptr;  // a queue or mirror
+  broker::PagedMessages* replica = nullptr;  // the queue or mirror whose keys to evict
   std::size_t count = 0;                     // the number of oldest keys to evict; at most the size of the key table
 };
 

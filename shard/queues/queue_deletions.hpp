@@ -32,7 +32,7 @@
 
 namespace warren::shard {
 
-// Requires: the referenced objects outlive the call.
+// The outputs of QueueDeletions. Requires: the referenced objects outlive the call.
 struct DeletionEffects {
   std::vector<broker::AddressedEvent>& events;
   broker::OwnerProposals proposals;
@@ -79,8 +79,9 @@ class QueueDeletions {
   struct Deletion {
     QueueRef queue;
     broker::DeletionCause cause = broker::DeletionCause::request;
-    std::string log_text = {};  // empty: a client requested the deletion, or the queue is transient
-    std::vector<broker::AddressedEvent> replies = {};  // DeleteReply and CancelOk
+    // What to log when the queue is deleted; empty if a client requested the deletion, or the queue is transient.
+    std::string log_text = {};
+    std::vector<broker::AddressedEvent> replies = {};  // DeleteReply and CancelOk events that await the result
     bool is_in_doubt = false;  // the controller does not know the outcome; `replies` is then empty
   };
 
@@ -102,7 +103,7 @@ class QueueDeletions {
   const broker::Catalog& catalog_;
   SessionRef self_;  // this node and shard
   FlatMap<QueueId, Deletion> running_;
-  FlatMap<QueueId, Agreement> agreements_;  // may include agreements that have already ended
+  FlatMap<QueueId, Agreement> agreements_;  // each partition's agreement to a deletion; some may have ended
   LogLines log_;
 };
 

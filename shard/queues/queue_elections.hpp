@@ -19,8 +19,8 @@
 
 namespace warren::shard {
 
-// The only class that changes LocalQueue::stage. It never creates or erases a queue, so it returns the queues that must
-// apply a merged batch.
+// Runs the elections of a shard's queues, and is the only class that changes LocalQueue::stage. It never creates or
+// erases a queue; instead, take_merging() returns the queues to which the caller must apply a merged batch.
 class QueueElections {
  public:
   // The other components of the QueueHost. Requires: they outlive this. They may be constructed after it.
@@ -33,19 +33,20 @@ class QueueElections {
     const QueueDeletions& deletions;
     broker::RemovalRecorder& removals;
     mirror::ReplicationId& last_replication_id;
-    const bool& is_registered;  // see QueueHost::set_registered()
+    const bool& is_registered;  // whether the catalog lists this process
   };
 
   QueueElections(const Parts& parts, const Thresholds& thresholds)
       : parts_(parts), merge_turns_(thresholds.merge_bytes) {}
 
-  // Must be called before the recovered queues are created. `last_in_sync`: see RecoveredWal.
+  // Must be called before the recovered queues are created. `last_in_sync` contains the in-sync set that the previous
+  // process last knew for each classic queue whose local replica is damaged.
   void start(std::map<QueueId, mirror::StoredInSync> last_in_sync, Instant now) {
     last_in_sync_ = std::move(last_in_sync);
     absences_.start(now);
   }
   mirror::Absences& absences() { return absences_; }
-  // Whether an election or a release may be waiting for a node.
+  // Whether an election or a ReplicaRelease may be waiting for a node.
   bool may_await_node() const { return running_ != 0 || has_had_releases_; }
   // The number of queues with an election in progress.
   std::size_t running() const { return running_; }
@@ -77,8 +78,8 @@ class QueueElections {
   // Sets the queues with a chunk under repair. Returns the queues for which update_release() must be called.
   std::vector<QueueId> set_open_repairs(mirror::OpenRepairs repairs);
   bool has_open_repairs() const { return !open_repairs_.empty(); }
-  // Creates or removes the queue's ReplicaRelease, depending on whether it has retained replicas or open repairs. For
-  // `merged`, see ReplicaRelease.
+  // Creates or removes the queue's ReplicaRelease, depending on whether it has retained replicas or open repairs.
+  // `merged` lists the unmerged replicas whose messages the owner has already fetched.
   void update_release(LocalQueue& hosted, const broker::QueueDefinition& definition, std::vector<NodeId> merged = {});
   // Returns the recovered messages that a stream must append in this batch. Requires: the queue has a ReplicaRelease.
   std::vector<broker::AddressedCommand> step_release(LocalQueue& hosted, broker::QueuePhase phase, const Now& now,
@@ -90,11 +91,11 @@ class QueueElections {
   void begin_serving(LocalQueue& hosted, const Now& now, HostEffects effects);
 
   const Parts parts_;
-  mirror::MergeTurns merge_turns_;  // outlives the queues
+  mirror::MergeTurns merge_turns_;  // shared by the queues' merges, so it must outlive the queues
   mirror::Absences absences_;
   std::map<QueueId, mirror::StoredInSync> last_in_sync_;
   std::map<QueueId, std::uint64_t> lacking_at_promotion_;  // missing message count of each promoted out-of-sync mirror
-  std::vector<QueueId> merging_;                           // empty outside QueueHost::end_batch()
+  std::vector<QueueId> merging_;  // candidates with a fetched batch to apply; empty outside QueueHost::end_batch()
   mirror::OpenRepairs open_repairs_;
   std::size_t running_ = 0;
   bool has_had_releases_ = false;  // some queue has created a ReplicaRelease

@@ -25,13 +25,14 @@
 
 namespace warren::shard {
 
-// Requires: the referenced objects outlive the call.
+// The outputs of the QueueGate. Requires: the referenced objects outlive the call.
 struct GateEffects {
   std::vector<broker::AddressedCommand>& requeued_commands;  // released commands, to be delivered before all others
   std::vector<broker::AddressedEvent>& events;               // the answers to refused commands
 };
 
-// One gate serves all queues of a shard. It keeps no state for a queue that is serving.
+// Holds the inputs that a queue cannot process in its current phase. One gate serves all queues of a shard. It keeps no
+// state for a queue that is serving.
 class QueueGate {
  public:
   enum class Verdict : std::uint8_t { run, hold, refuse };
@@ -59,8 +60,8 @@ class QueueGate {
   Verdict admit_job(QueueId queue, broker::QueuePhase phase) const;
 
   // Releases the queue's held inputs if its phase has changed or its wait limit has expired. `must_refuse` ends the
-  // wait early. Requires, like end(): no list of commands is being delivered, because the rest of that list would
-  // overtake the released commands.
+  // wait early. Both update() and end() require that no list of commands is being delivered, because the rest of that
+  // list would overtake the released commands.
   void update(QueueId queue, broker::QueuePhase phase, bool must_refuse, Instant now, GateEffects effects);
   // Releases all held inputs of the queue, because its epoch ends on this shard.
   void end(QueueId queue, GateEffects effects);
@@ -78,12 +79,12 @@ class QueueGate {
   void check_invariants() const;
 
  private:
-  // A queue that is not serving, or was not at its last update().
+  // The held inputs of a queue that is not serving, or was not serving at its last update().
   struct Wait {
     broker::QueuePhase phase = broker::QueuePhase::serving;  // the phase in which the commands were held
-    Instant ends_at = kNever;                                // when the wait ends; kNever: it has already ended
+    Instant ends_at = kNever;                                // when the wait ends; kNever if it has already ended
     std::vector<broker::AddressedCommand> commands = {};
-    std::vector<ChunkReply> chunks = {};  // at most those that the queue has requested
+    std::vector<ChunkReply> chunks = {};  // held chunks from the store; at most those that the queue has requested
   };
 
   Wait& wait_of(QueueId queue, broker::QueuePhase phase, Instant now);

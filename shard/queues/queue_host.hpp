@@ -49,7 +49,7 @@ namespace warren::shard {
 broker::QueueSettings hosted_settings(const broker::Catalog& catalog, const StorageSettings& storage,
                                       const broker::QueueDefinition& definition, const broker::EffectivePolicy* policy);
 
-// Requires: all references outlive this.
+// Hosts the queues and mirrors of one shard. Requires: the constructor's references outlive this object.
 class QueueHost {
  public:
   QueueHost(const broker::Catalog& catalog, broker::Router& router, Timers& timers, const StorageSettings& storage,
@@ -78,7 +78,8 @@ class QueueHost {
         dead_letters_(catalog, router, queues_, removals_, thresholds),
         statistics_(catalog) {}
 
-  // Must be called at the start of a step of the shard. `interval`: 0 if no history is kept.
+  // Refills the work budgets; must be called at the start of each shard step. `interval` is the current statistics
+  // interval, or 0 if no history is kept.
   void begin_step(broker::StatsInterval interval, const Now& now) {
     dead_letters_.begin_step(now);
     statistics_.begin_step(interval, queues_.size(), now.instant_ms);
@@ -88,7 +89,8 @@ class QueueHost {
   }
 
   // Must be called before the recovered queues are created. `has_stopped_in_order`: the previous process of this node
-  // shut down gracefully. `last_in_sync`: see RecoveredWal.
+  // shut down gracefully. `last_in_sync`: the in-sync set that it last knew for each classic queue whose local replica
+  // is damaged.
   void start(bool has_stopped_in_order, std::map<QueueId, mirror::StoredInSync> last_in_sync, const Now& now) {
     mirrors_.set_stopped_in_order(has_stopped_in_order);
     mirrors_.follow_wall_clock(now);
@@ -136,8 +138,9 @@ class QueueHost {
   // admit_job() returns `run`.
   std::size_t remove_ready(QueueId id, broker::Priority priority, std::span<const broker::Removal> removals,
                            const Now& now, HostEffects effects);
-  // A move job may already have copied the messages below this position to another queue without removing them, either
-  // because they predate this owner or because the outcome of a copy was unknown. Requires: this shard owns the queue.
+  // Returns the position below which a move job may already have copied messages to another queue without removing
+  // them, either because they predate this owner or because the outcome of a copy was unknown. Requires: this shard
+  // owns the queue.
   Position& copied_end(QueueId id) { return find(id)->copied_end; }
   // Finishes the work of every queue that has had input since the last call, including its replication and timers, and
   // routes dead letters.
@@ -246,7 +249,7 @@ class QueueHost {
 
   // ---- storage (queue_host_storage.cpp) ----
 
-  // The sizes of the queues that this shard owns. Visits those that had input since the last call.
+  // The sizes of the queues that this shard owns. Measures again only the queues that had input since the last call.
   cluster::QueueSizes measure_sizes();
   QueuePaging& paging() { return paging_; }
   const QueuePaging& paging() const { return paging_; }
@@ -261,7 +264,7 @@ class QueueHost {
   bool flush_range(QueueId id, const SegmentRange& span, std::size_t bytes_max, const Now& now, StoreJob& job);
   // Tells the queues and mirrors that the store has committed the job, so that the chunks in it are now on disk.
   void on_job_committed(const StoreJob& job);
-  // See MirrorHost::set_paging_behind().
+  // Slows down the catch-ups of this shard's mirrors while messages arrive faster than they can be paged out.
   void pace_catch_ups(bool is_paging_behind) { mirrors_.set_paging_behind(is_paging_behind); }
   // Requests the chunks that will soon be needed by the queues that have had input since the last call. Chunks that are
   // needed only for dead-lettering are not read while paging is behind, because they would fill the memory of the
@@ -296,7 +299,7 @@ class QueueHost {
   broker::RemovalRecorder& removals() { return removals_; }
   const broker::RemovalRecorder& removals() const { return removals_; }
   const QueueStatistics& statistics() const { return statistics_; }
-  // Requires: this shard owns the queue.
+  // Returns the queue with this id. Requires: this shard owns the queue.
   const broker::Queue& queue(QueueId id) const { return *(*queues_.find(id))->queue; }
   // Calls visit(QueueId) for queues and mirrors, in no particular order.
   template <class Visit>
@@ -306,7 +309,7 @@ class QueueHost {
   }
   std::size_t size() const { return queues_.size(); }
 
-  // See Shard::check_invariants().
+  // Aborts if a queue or mirror breaks an invariant. This is slow, because it visits all messages in memory.
   void check_invariants() const;
 
  private:
@@ -405,15 +408,15 @@ class QueueHost {
   mirror::MirrorHost mirrors_;
   DivergentMessages divergent_;
   mirror::OwnerTransfers transfers_;
-  QueueDeletions deletions_;                       // no queue is both here and in transfers_
-  broker::WindowReserve window_reserve_;           // outlives the queues
-  mirror::CatchUpBudget catch_up_budget_;          // outlives the queues
-  QueueElections elections_;                       // outlives the queues
-  broker::StreamContext streams_;                  // outlives the queues
-  broker::DeferredConsumers* deferred_consumers_;  // null: consumers are never deferred
+  QueueDeletions deletions_;                       // a queue is never being deleted and transferred at the same time
+  broker::WindowReserve window_reserve_;           // the queues refer to it, so it must outlive them
+  mirror::CatchUpBudget catch_up_budget_;          // the queues refer to it, so it must outlive them
+  QueueElections elections_;                       // the queues refer to it, so it must outlive them
+  broker::StreamContext streams_;                  // the queues refer to it, so it must outlive them
+  broker::DeferredConsumers* deferred_consumers_;  // if null, consumers are never deferred
   LocalQueues queues_;
   LocalQueue* last_found_ = nullptr;               // caches the last result of find()
-  mirror::ReplicationId last_replication_id_ = 0;  // also numbers the verifications
+  mirror::ReplicationId last_replication_id_ = 0;  // the last id given to a replication or a verification
   std::vector<QueueId> pending_;                   // queues with events that wait for mirrors or the WAL
   std::vector<QueueId> dirty_;
   std::vector<QueueId> may_need_chunks_;  // queues with input since the last request_chunks()
@@ -422,9 +425,9 @@ class QueueHost {
   DeadLetterService dead_letters_;
   // The last message of this batch that make_persistent() has replaced, and its replacement.
   std::pair<broker::MessageRef, broker::MessageRef> made_persistent_;
-  std::vector<broker::DeletionRequest> deletion_requests_;  // produced by the last call into a queue
-  std::vector<NodeId> away_nodes_;                          // cached for catalog version nodes_version_
-  std::vector<NodeId> running_nodes_;                       // cached for catalog version nodes_version_
+  std::vector<broker::DeletionRequest> deletion_requests_;  // deletions requested by the last call into a queue
+  std::vector<NodeId> away_nodes_;                          // the cached result of away_nodes(), as of nodes_version_
+  std::vector<NodeId> running_nodes_;  // the cached result of running_nodes(), as of nodes_version_
   broker::CatalogVersion nodes_version_;
   bool is_registered_ = true;
   broker::DroppedMessages dropped_;

@@ -13,9 +13,10 @@ namespace warren::server {
 
 using TagQueries = std::vector<std::pair<std::string, auth::LdapQuery>>;
 
-// Parses one term, optionally followed by a full stop. An error names the innermost invalid part.
+// Parses an LDAP query written as one Erlang term, optionally followed by a full stop. An error names the innermost
+// invalid part.
 Result<auth::LdapQuery, std::string> read_ldap_query(std::string_view text);
-// Parses a list of {Tag, Query}.
+// Parses an Erlang list of {Tag, Query} pairs, each with a user tag and the LDAP query that grants it.
 Result<TagQueries, std::string> read_tag_queries(std::string_view text);
 
 }  // namespace warren::server

@@ -15,11 +15,11 @@ inline constexpr int kTermDepthMax = 64;
 
 struct Term {
   enum class Kind : std::uint8_t {
-    atom,      // `text` is its name
-    number,    // `text` is decimal
+    atom,      // `text` is the atom's name
+    number,    // `text` is the number in decimal notation
     string,    // also used for a binary; `text` contains its bytes
-    function,  // "fun module:name/1"; has no value
-    list,      // also a map, as a list of pairs
+    function,  // a function such as "fun module:name/1"; its value is not kept
+    list,      // also used for a map, which becomes a list of pairs
     tuple,
   };
 
@@ -30,16 +30,16 @@ struct Term {
 
   bool is_atom(std::string_view name) const { return kind == Kind::atom && text == name; }
   bool is_tuple(std::size_t size) const { return kind == Kind::tuple && items.size() == size; }
-  // Whether it is {atom, Value}.
+  // Whether the term is a pair of the form {atom, Value}.
   bool is_property() const { return is_tuple(2) && items[0].kind == Kind::atom; }
 };
 
 struct SyntaxError {
   int line = 1;
-  std::string why;  // does not quote the input, which may contain passwords
+  std::string why;  // the error message; it never quotes the input, which may contain passwords
 };
 
-// Parses a file with one list and a full stop. A file with only comments is the empty list.
+// Parses a file that contains one Erlang list followed by a full stop. A file with only comments yields the empty list.
 Result<Term, SyntaxError> parse_list_file(std::string_view text);
 
 // Returns a string that parses as the same term. A map becomes a list of pairs, and a binary a string.
@@ -47,8 +47,8 @@ std::string text_of(const Term& term);
 
 // A command-line flag of the Erlang runtime, such as "-rabbit heartbeat 10" or "+S 2:2".
 struct Flag {
-  std::string name;          // with its sign; empty for words before the first flag
-  std::vector<Term> values;  // a word that is not a term is a string
+  std::string name;          // the flag with its leading "-" or "+"; empty for words before the first flag
+  std::vector<Term> values;  // the words after the flag; a word that is not a valid term becomes a string
 };
 std::vector<Flag> parse_arguments(std::string_view text);
 

@@ -6,8 +6,9 @@
 
 namespace warren::server::erlang {
 
-// `path`: the application and the keys of nested lists, such as "rabbit.ssl_options.depth". Returns an empty string if
-// Warren has no settings for that application. Otherwise the result may still be an unknown setting.
+// Returns the rabbitmq.conf name of an Erlang application parameter. `path` consists of the application and the keys of
+// nested lists, such as "rabbit.ssl_options.depth". Returns an empty string if Warren has no settings for that
+// application. Otherwise the result may still be an unknown setting.
 std::string setting_name_of(std::string_view path);
 
 }  // namespace warren::server::erlang

@@ -10,10 +10,10 @@
 
 namespace warren::server {
 
-// Reads a file such as rabbitmq.config: "[{rabbit, [{heartbeat, 10}]}]."
+// Adds to `out` the settings from a file such as rabbitmq.config: "[{rabbit, [{heartbeat, 10}]}]."
 void assign_terms(const std::string& file, std::string_view text, Assignments& out);
 
-// Reads the value of a variable such as RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: "-rabbit heartbeat 10".
+// Adds to `out` the settings from a variable such as RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: "-rabbit heartbeat 10".
 void assign_erlang_arguments(const std::string& variable, std::string_view text, Assignments& out);
 
 }  // namespace warren::server
