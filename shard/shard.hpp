@@ -65,17 +65,17 @@ class Shard final : private CatalogFollower {
   // The current size of each buffer outside the queues in which messages wait.
   std::vector<WaitingBytes> waiting_bytes() const;
 
-  // For the driver and the tests.
+  // Read-only accessors for the driver and the tests.
   std::size_t queue_count() const { return queues_.size(); }
   const broker::Catalog& catalog() const { return replica_.catalog(); }
   const QueueHost& queues() const { return queues_; }
   const SessionHost& sessions() const { return sessions_; }
   const RepairCounts& repair_counts() const { return repairs_.counts(); }
   const ScrubCounts& scrub_counts() const { return scrubber_.counts(); }
-  // Null except on the controller shard, after its first step.
+  // Returns this node's controller. Null on other shards than the controller shard, and before the first step.
   const cluster::Controller* controller() const { return control_->controller(); }
   const ShardSettings& settings() const { return settings_; }
-  // Null except on the controller shard.
+  // Returns the host of the service registry. Null except on the controller shard.
   const RegistryHost* registry() const { return control_->registry(); }
   bool serving() const { return control_->is_serving() && !replica_.is_rejoining(); }
   // Whether messages of a discarded generation still have to be sent to their queues' owners.
@@ -107,7 +107,7 @@ class Shard final : private CatalogFollower {
   void on(RefuseClients& input) { follow(replica_.refuse_clients(input.on)); }
   void on(SetConsumerTimeout& input) { settings_.session.consumer_timeout_ms = input.timeout_ms; }
   void on(RunQuery& input);
-  // Input from clients is for the sessions, and all other input for the control plane.
+  // Passes client input to the sessions, and any other input to the control plane.
   template <class Input>
   void on(Input& input) {
     if constexpr (requires { sessions_.on(input); })
@@ -138,7 +138,7 @@ class Shard final : private CatalogFollower {
   void deliver_behind_barriers(std::span<broker::AddressedCommand> commands);
   // Publishes pending client or node events to amq.rabbitmq.event. Returns whether there were any.
   bool publish_events();
-  // Tells the control plane, once for each generation, that a user was served. Returns whether it has done so now.
+  // Tells the control plane, once per generation, that a user was served. Returns whether this call sent the report.
   bool report_use();
   // Whether the InternalPublisher has waiting messages, and their queues can take more.
   bool may_publish_waiting() const;
@@ -179,7 +179,7 @@ class Shard final : private CatalogFollower {
   void execute(const ReviewMissingQueue& action);
   void execute(const ReportUnsyncedPromotion& action) { queues_.on_unsynced_promotion(action.queue); }
   void execute(const WriteLog& action) { pending_.log.push_back(action.line); }
-  // All other actions are for the sessions or for the queues.
+  // Passes any other catalog action to the sessions if they handle it, and otherwise to the queue reconciler.
   template <class Action>
   void execute(const Action& action) {
     if constexpr (requires { sessions_.execute(action); })
@@ -231,7 +231,7 @@ class Shard final : private CatalogFollower {
   Scrubber scrubber_;
   StoreScheduler store_scheduler_;
   SessionHost sessions_;
-  std::unique_ptr<ControlPort> control_;  // never null
+  std::unique_ptr<ControlPort> control_;  // the shard's interface to the control plane; never null
   InternalPublishers publishers_;
   OrderBarriers order_barriers_;
   Resender resender_;

@@ -28,16 +28,18 @@ struct UnhealthyDisks {
   friend bool operator==(const UnhealthyDisks&, const UnhealthyDisks&) = default;
 };
 
-// The items within each list keep their order. The receiver applies the catalog commands first, because the other items
-// may refer to objects that those commands create.
+// Everything that one step of a shard sends to another shard. The items within each list keep their order. The receiver
+// applies the catalog commands first, because the other items may refer to objects that they create.
 struct ShardBatch {
   ShardIndex from = 0;
-  Revision catalog_revision;  // of the sender; a receiver with an older catalog keeps the batch until it has caught up
+  // The sender's catalog revision; a receiver with an older catalog keeps the batch until it has caught up.
+  Revision catalog_revision;
   // If set, replaces the receiver's catalog before `catalog_commands` are applied. The image and the commands are sent
   // only within a node.
   std::shared_ptr<const broker::CatalogImage> catalog_image;
   std::vector<broker::Command> catalog_commands;
-  std::vector<mirror::ReplicationMessage> replication;  // only between nodes
+  // Messages between queue owners and mirrors; sent only between nodes.
+  std::vector<mirror::ReplicationMessage> replication;
   std::vector<broker::AddressedCommand> queue_commands;
   std::vector<broker::AddressedEvent> session_events;
   std::vector<broker::HistoryMessage> history;
@@ -67,9 +69,10 @@ struct ShardBatch {
   std::vector<DivergentQueue> divergent_queues = {};
   // Keys of DivergentQueue records that the controller shard may erase. Only within a node.
   std::vector<std::string> replayed_keys = {};
-  // See ControlPort::report_use(); zero: none. Only within a node.
+  // The generation in which the sender has served a user (see ControlPort::report_use()), or zero if there is nothing
+  // to report. Sent only within a node.
   std::uint64_t used_generation = 0;
-  // HeldBatches::catalog_number() of the sender. Only within a node; zero between nodes.
+  // The sender's count of catalog replacements by snapshots (HeldBatches::catalog_number()). Zero between nodes.
   std::uint64_t catalog_number = 0;
 
   bool empty() const {

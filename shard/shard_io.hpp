@@ -65,7 +65,7 @@ struct ClientDisconnected {
   SessionId session;
 };
 
-// The answer to ShardEffects::socket_checks if the client has closed its socket. Input may still be unread.
+// The client has closed its socket, although input may still be unread. Answers ShardEffects::socket_checks.
 struct ClientHungUp {
   SessionId session;
 };
@@ -74,7 +74,7 @@ struct ClientHungUp {
 struct BackendReplied {
   SessionId session;
   access::RequestId id = 0;
-  access::BackendReplyPtr reply;  // not null
+  access::BackendReplyPtr reply;  // the backend's reply; never null
 };
 
 // Deletes a session out of line, so that the many users of this header do not depend on a session's internals.
@@ -87,7 +87,7 @@ struct SessionDeleter {
 struct SessionMoved {
   std::unique_ptr<broker::session::Session, SessionDeleter> session;
   Revision revision;                      // catalog revision of the shard that the session left
-  std::size_t former_shard_sessions = 0;  // number of sessions that remain on that shard
+  std::size_t former_shard_sessions = 0;  // number of sessions that remain on the shard that this session left
   bool is_returned = false;               // the target shard refused the session and sent it back
 };
 
@@ -122,7 +122,7 @@ struct WalDurable {
   std::int64_t latency_us = 0;  // the disk's latency; see persist::GroupCommit
 };
 
-// The last write that the driver took started this WAL segment.
+// The last WAL write that the driver accepted has started a new segment.
 struct WalSegmentStarted {
   std::uint64_t segment = 0;
   std::uint64_t position = 0;  // LSN of the segment's start
@@ -155,7 +155,7 @@ struct PeerBatchReceived {
   ShardBatch batch;
 };
 
-// The batch stream with that node was reset. For every shard. Batches that the shard sent before this input may be
+// The batch stream with `node` was reset. Sent to every shard. Batches that the shard sent before this input may be
 // lost. The shard receives no further batches that the peer sent before the peer's own PeerReset.
 struct PeerReset {
   NodeId node;
@@ -187,7 +187,7 @@ struct RpcReceived {
 // Changes the catalog. The shard responds with an AdminReply.
 struct AdminProposal {
   cluster::AdminRequestId request = 0;
-  std::string user;  // empty also for an operator on the node's host
+  std::string user;  // the requesting user; may be empty, as for an operator on the node's host
   broker::Command command;
   bool is_by_user = true;  // false for the broker's own changes, which do not decide a split brain
 };
@@ -207,16 +207,16 @@ struct RefuseClients {
 // state.
 struct ForceRecovery {};
 
-// Asks for the definitions and the registry at one instant from now on. The shard reads them in steps, and responds
-// with ShardEffects::snapshot. One response answers all earlier requests.
+// Requests a consistent snapshot of the definitions and the registry, taken no earlier than now. The shard reads them
+// over several steps, and responds with ShardEffects::snapshot. One response answers all earlier requests.
 struct TakeSnapshot {};
 
-// The sockets on which the node listens at present, for its heartbeats.
+// Sets the node's current listeners, which it announces in its heartbeats.
 struct SetListeners {
   std::vector<cluster::ListenerInfo> listeners;
 };
 
-// Replaces the node's consumer_timeout; 0: none. For every shard.
+// Sets the node's consumer_timeout; 0 disables the timeout. Sent to every shard.
 struct SetConsumerTimeout {
   std::int64_t timeout_ms = 0;
 };
@@ -233,7 +233,7 @@ struct RegistryInputs {
   std::vector<registry::Input> inputs;
 };
 
-// StoreJobDone and ChunkReply respond to effects of this step or an earlier one (storage/store_jobs.hpp).
+// All inputs of a shard. StoreJobDone and ChunkReply (storage/store_jobs.hpp) answer the shard's store requests.
 using ShardInputVariant =
     std::variant<ClientConnected, ClientBytes, ClientBytesSent, PartlySent, ClientDisconnected, ClientHungUp,
                  BackendReplied, SessionMoved, BatchReceived, Tick, ResourceUsage, Shutdown, WalDurable,
@@ -264,8 +264,8 @@ struct CloseSocket {
   bool at_once = false;
 };
 
-// Give the socket and `input` to another shard. No write is in progress. If the socket is closed already, report
-// ClientDisconnected there after `input`.
+// Move the session's socket to the shard `to`, and pass `input` to that shard. No write is in progress. If the socket
+// is already closed, report ClientDisconnected to that shard after `input`.
 struct MoveSession {
   SessionId session;
   ShardIndex to = 0;
@@ -299,36 +299,40 @@ struct SavedFile {
 // come before a close. The driver appends to the WAL before anything else: whatever is sent to a client must be in the
 // WAL, though it may not be durable yet.
 struct ShardEffects {
-  // The driver must make this file durable before `wal_writes`, which erase the definitions that it contains.
+  // A file that preserves the definitions which `wal_writes` erase. The driver must make it durable first.
   std::optional<SavedFile> saved_file;
   // At most one write, to append to the WAL. Its first persist::kBatchHeaderBytes are reserved for the batch header.
   // Writes are numbered from 1; the driver reports WalDurable.
   std::vector<SplicedBytes> wal_writes;
-  bool wal_needs_sync = true;               // false: nothing waits for the write, so its fsync may be deferred
-  std::uint64_t wal_awaited_items = 0;      // see WalTracker::awaited_items()
-  std::vector<StoreJob> jobs;               // at most one; the driver responds with StoreJobDone
-  std::vector<broker::ChunkRequest> loads;  // the driver responds to each with ChunkReply
+  bool wal_needs_sync = true;  // whether to fsync the WAL write promptly; false if nothing waits for it
+  // Roughly how many clients wait for this write's fsync; see WalTracker::awaited_items().
+  std::uint64_t wal_awaited_items = 0;
+  std::vector<StoreJob> jobs;               // at most one store job; the driver responds with StoreJobDone
+  std::vector<broker::ChunkRequest> loads;  // chunks to read; the driver responds to each with ChunkReply
   std::uint64_t free_before_segment = 0;    // older WAL segments may be recycled; 0: no change
   std::vector<WriteSocket> writes;
   std::vector<SetReading> readings;
-  std::vector<SessionId> socket_checks;  // sockets that are not being read; the driver may respond with ClientHungUp
+  // Unread sockets to check for a disconnect; the driver may respond with ClientHungUp.
+  std::vector<SessionId> socket_checks;
   std::vector<CloseSocket> closes;
   std::vector<MoveSession> moves;
-  std::vector<broker::session::SessionRequest> backend_requests;  // the driver responds with BackendReplied
+  // Requests to authentication or authorization backends; the driver responds with BackendReplied.
+  std::vector<broker::session::SessionRequest> backend_requests;
   std::vector<SendToShard> shard_batches;
   std::vector<SendToPeer> peer_batches;
-  std::vector<std::pair<NodeId, std::string>> control_messages;  // for the controllers of these nodes
+  std::vector<std::pair<NodeId, std::string>> control_messages;  // encoded messages for other nodes' controllers
   std::optional<std::vector<broker::NodeDefinition>> peers;      // all other nodes, if the list has changed
   std::vector<NodeId> peer_resets;                               // nodes whose batch streams must be reset
   std::vector<cluster::AdminReply> admin_replies;
   std::vector<cluster::RpcReply> rpc_replies;
   std::vector<QueryResult> query_results;
   std::vector<registry::Output> registry_outputs;
-  raft::SnapshotBytes snapshot;        // an encoded cluster::ControllerSnapshot, in response to TakeSnapshot; or null
-  std::optional<bool> serving;         // accept clients or not; from the controller shard
-  std::optional<bool> refuse_clients;  // send RefuseClients to all other shards; from the controller shard
+  raft::SnapshotBytes snapshot;  // an encoded cluster::ControllerSnapshot, in response to TakeSnapshot; or null
+  std::optional<bool> serving;   // whether the node accepts clients; set only by the controller shard
+  // If set, send RefuseClients to all other shards; set only by the controller shard.
+  std::optional<bool> refuse_clients;
   LogLines log;
-  std::string fatal_error;  // not empty: the driver must end the process at once; there are no other effects
+  std::string fatal_error;  // if not empty, the driver must end the process with this error; there are no other effects
   Instant wake_at_ms = kNever;
   bool is_raft_unsynced = false;  // Raft messages rely on WAL writes that are not fsynced, as on a ram node
 

@@ -24,8 +24,9 @@ inline constexpr ChannelNumber kControlChannel = 2;
 struct Received {
   ChannelNumber channel = 0;
   const amqp::Method& method;
-  broker::MessageRef message = {};  // null unless the method carries one; its properties are valid
-  std::uint64_t body_bytes = 0;     // the body size as the broker sent it
+  // The method's message, with validated properties; null if the method carries no content.
+  broker::MessageRef message = {};
+  std::uint64_t body_bytes = 0;  // the body size as the broker sent it
 
   // Returns the body's size if the client did not keep all of it, otherwise 0. Requires: `message` is set.
   std::uint64_t dropped_body_bytes() const { return body_bytes == message->body_bytes() ? 0 : body_bytes; }
@@ -39,12 +40,12 @@ struct Received {
 // Why a connection has ended.
 struct Failure {
   std::uint16_t code = 0;     // the code of the broker's connection.close; 0 if there was none
-  std::string text = {};      // empty if the client closed the connection cleanly
+  std::string text = {};      // the error description; empty if the client closed the connection cleanly
   bool is_abandoned = false;  // the caller stopped waiting for a request that may still take effect
 };
 
-// Handlers may call the client, but must not destroy it. Requires: names in methods have at most 255 bytes, and tables
-// are encodable.
+// The client side of one AMQP connection, without I/O. Handlers may call the client, but must not destroy it. Requires:
+// names in methods are at most 255 bytes long, and tables are encodable.
 class Client {
  public:
   using Handler = std::function<void(const Received&)>;
@@ -63,7 +64,7 @@ class Client {
   // message raises the limit, because the broker may return it.
   void set_body_limit(std::uint64_t bytes) { body_limit_ = bytes; }
   std::uint64_t body_limit() const { return body_limit_; }
-  // The received bytes of a body that is still arriving.
+  // The number of bytes kept so far of the message body that is still arriving.
   std::size_t partial_body_bytes() const { return incoming_.kept_bytes; }
 
   void on_bytes(std::string_view input);
@@ -74,7 +75,7 @@ class Client {
   void tick();
   Instant deadline() const;
   bool has_output() const { return !output_.empty() || outgoing_; }
-  // Returns the pending output, and reuses the memory of `spare` for the next.
+  // Returns the pending output. The memory of `spare` is reused for later output.
   ByteBuffer take_output(ByteBuffer spare);
 
   // ---- for the user; all functions that send require is_open() ----
@@ -82,16 +83,16 @@ class Client {
   // Sends a method, and passes its reply to `on_reply`. If the broker closes the channel, only the oldest pending call
   // gets the error; without `on_error`, the error is reported as an event.
   void call(ChannelNumber channel, const amqp::Method& method, Handler on_reply = {}, ErrorHandler on_error = {});
-  // These two send on the data channel. Replies arrive as events.
+  // send() and send_frames() write to the data channel. Replies go to the constructor's `on_event`.
   void send(const amqp::Method& method) { amqp::append_method_frame(output_for(kDataChannel), kDataChannel, method); }
   void send_frames(std::string_view frames) { output_for(kDataChannel).append(frames); }
   bool can_publish() const { return !outgoing_ && output_.size() < kWriteBytes && !blocked_; }
   // Whether a payload of this size fits in one frame. Brokers close the connection for a larger one.
   bool fits_in_frame(std::size_t bytes) const { return bytes + amqp::kFrameOverheadBytes <= frame_max_; }
-  // Sends the body of the message with these properties. Requires: can_publish().
+  // Publishes the message's body with the encoded `properties`. Requires: can_publish().
   void publish(const amqp::BasicPublish& method, std::string_view properties, broker::MessageRef message);
-  // Closes the data channel, dropping its pending calls and further input. Requires: it is not used until `then` is
-  // called.
+  // Closes the data channel, dropping its pending calls and further input. Requires: the channel is not used until
+  // `then` is called.
   void close_channel(std::function<void()> then);
   // Closes the connection. No handler is called afterwards.
   void close();
@@ -121,7 +122,7 @@ class Client {
   // The message that is arriving.
   struct Incoming {
     amqp::ContentAssembler order;
-    std::string payload;  // `method` points into it
+    std::string payload;  // the method frame's payload, into which `method` points
     amqp::Method method;
     broker::MessageBuilder builder;
     std::uint64_t body_bytes = 0;
@@ -152,7 +153,7 @@ class Client {
   std::uint64_t body_limit_ = limits::kBodyBytesCeiling;
   State state_ = State::starting;
   Failure failure_;
-  amqp::Table server_properties_;  // only those that are short strings
+  amqp::Table server_properties_;  // the broker's properties whose values are short strings
   std::uint32_t frame_max_ = limits::kFrameBytesMin;
   std::optional<std::string> blocked_;
   std::array<Channel, 2> channels_;
@@ -160,8 +161,8 @@ class Client {
   Incoming incoming_;
   ByteBuffer output_;
   broker::MessageRef outgoing_;     // a message whose body is only partly in the output
-  std::size_t outgoing_bytes_ = 0;  // the bytes of that body already in the output
-  ByteBuffer deferred_;             // frames that must follow that body
+  std::size_t outgoing_bytes_ = 0;  // the body bytes of outgoing_ that are already in the output
+  ByteBuffer deferred_;             // frames that must wait until the body of outgoing_ is written
   bool is_reading_ = true;
   Instant received_at_;
   Instant sent_at_;

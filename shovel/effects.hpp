@@ -41,7 +41,7 @@ struct Close {
   SocketId socket = 0;
 };
 
-// For a broker::Command, the driver proposes it and ignores the result.
+// An action for the driver. For a broker::Command, the driver proposes it and ignores the result.
 using Effect = std::variant<Connect, Write, SetReading, Close, broker::Command, LogLine>;
 using Effects = std::vector<Effect>;
 

@@ -22,27 +22,30 @@ namespace warren::shovel {
 struct Environment {
   const broker::Catalog& catalog;
   std::string node_name;
-  std::string default_cluster_name;  // the node's setting, which may be empty
-  std::uint64_t cluster_id = 0;      // the same on all nodes of this cluster, and unique to it
+  std::string default_cluster_name;  // the cluster name from the node's configuration; may be empty
+  std::uint64_t cluster_id = 0;      // identifies this cluster; the same on all its nodes
   Rng rng;
-  std::uint64_t max_message_size = limits::kBodyBytesMaxDefault;  // the limit for bodies from other brokers
-  std::size_t binding_bytes_max = SIZE_MAX;  // above this, the links of the vhosts that use the most fail
-  VhostShares binding_bytes = {};            // the memory of the links' copies of bindings, by vhost
+  // The size limit for message bodies from other brokers.
+  std::uint64_t max_message_size = limits::kBodyBytesMaxDefault;
+  // The limit for binding_bytes; above it, the links of the vhosts that use the most memory fail.
+  std::size_t binding_bytes_max = SIZE_MAX;
+  VhostShares binding_bytes = {};  // the memory of the links' copies of bindings, by vhost
   Now now = {};
-  std::size_t held_bytes_max = 0;  // a link that holds more than this stops reading its source
+  std::size_t held_bytes_max = 0;  // a link that holds more message bytes than this stops reading its source
   Effects effects = {};
 
   std::string_view cluster_name() const { return broker::cluster_name_of(catalog, default_cluster_name); }
 };
 
-// The classes in links/ decide what is declared and consumed. step() must be called after every other call.
+// The base class of shovel, federation and migration links: a source and a destination connection with a Relay between
+// them. Subclasses decide what is declared and consumed. step() must be called after every other call.
 class Link {
  public:
   // Requires: the plan has settings, and the environment outlives the link.
   Link(Plan plan, std::uint32_t number, Environment& environment);
   virtual ~Link() = default;
 
-  // Socket events. Events of former sockets are ignored.
+  // These three functions handle socket events. Events of the link's earlier sockets are ignored.
   void on_bytes(SocketId socket, std::string_view bytes);
   void on_written(SocketId socket, ByteBuffer buffer);
   void on_closed(SocketId socket, std::string reason);
@@ -69,15 +72,16 @@ class Link {
   virtual void start() = 0;
   // Called before each retry of refused messages.
   virtual void prepare_destination(Then then) { then(); }
-  // Gives the delivery to the relay.
+  // Passes a message delivered by the source to the relay, which publishes it.
   virtual void forward(Delivered delivered) = 0;
   // Called when the destination has confirmed messages, including any that it dropped as unroutable.
   virtual void on_confirmed(std::uint64_t /*messages*/) {}
   // Called in each step between start() and a failure or stop. Returns when it must be called again.
   virtual Instant poll() { return kNever; }
-  // Called with a failure of the source. Returns true if the next attempt will differ, and so can begin at once.
+  // Called when the source connection fails. Returns true if the next attempt will differ, and so can begin at once.
   virtual bool learn_from(const Failure& /*of_source*/) { return false; }
-  // Whether the consumer must last as long as the connection, to show others that it may hold unacked messages.
+  // Whether the consumer must stay subscribed until the connection closes. That shows other connections that this one
+  // may still hold unacked messages.
   virtual bool keeps_consumer() const { return false; }
 
   Client& source() { return *ends_[0].client; }
@@ -97,25 +101,25 @@ class Link {
   // Starts consuming at the source. Requires: !is_consuming(), and `method` contains a consumer tag.
   void consume(amqp::BasicConsume method, std::uint64_t prefetch_max, Then then = {},
                Client::ErrorHandler on_error = {});
-  // Stops the deliveries. If the consumer is kept, further deliveries are ignored, and are requeued when the connection
-  // closes.
+  // Stops consuming at the source. If keeps_consumer() is true, further deliveries are only ignored, and are requeued
+  // when the connection closes.
   void cancel();
   bool is_consuming() const { return !consumer_tag_.empty(); }
 
   // Read and write the link's named progress marks. They reach the catalog within a second, and when the link stops.
   std::optional<std::uint64_t> mark(const std::string& name) const;
   void set_mark(const std::string& name, std::uint64_t value);
-  // Closes the connections for good, and deletes the parameter.
+  // Closes the link's connections permanently, and deletes the runtime parameter that defines the link.
   void finish();
   void finish_at(Instant time) { finish_at_ = time; }
 
  private:
   enum class Phase : std::uint8_t { waiting, connecting, started, draining, closing };
   struct End {
-    std::unique_ptr<Client> client;  // null while waiting to reconnect
+    std::unique_ptr<Client> client;  // this end's connection; null while waiting to reconnect
     SocketId socket = 0;
     std::size_t uri = 0;
-    std::optional<ByteBuffer> spare;  // nullopt while a write is in progress
+    std::optional<ByteBuffer> spare;  // the buffer for the next output; nullopt while a write is in progress
   };
 
   const LinkSettings& settings() const { return *plan_.settings(); }
@@ -150,16 +154,16 @@ class Link {
   bool is_stopping_ = false;
   std::array<End, 2> ends_;
   SocketId last_socket_;
-  std::optional<Relay> relay_;  // nullopt while waiting to reconnect
+  std::optional<Relay> relay_;  // moves messages between the two connections; nullopt while waiting to reconnect
   bool is_reading_ = true;      // whether the source is being read
   std::uint64_t prefetch_max_ = UINT16_MAX;
   std::string consumer_tag_;
-  bool ignores_deliveries_ = false;             // set for the rest of this connection; see cancel()
-  std::map<std::string, std::uint64_t> marks_;  // marks that may not be in the catalog yet
+  bool ignores_deliveries_ = false;  // cancel() has kept the consumer, so this connection's deliveries are ignored
+  std::map<std::string, std::uint64_t> marks_;  // progress marks that may not be in the catalog yet
   Instant report_at_ = kNever;
   Instant finish_at_ = kNever;
   bool is_finished_ = false;
-  Instant quiet_until_ = 0;  // no further problem is logged until then
+  Instant quiet_until_ = 0;  // log_problem() logs nothing until this time
 };
 
 }  // namespace warren::shovel

@@ -18,8 +18,9 @@ struct LinkKey {
   LinkKind kind = LinkKind::shovel;
   std::string vhost = {};
   std::string name = {};      // the name of the link's parameter, or of the federated exchange or queue
-  std::string upstream = {};  // federation only
-  std::string source = {};    // the exchange or queue at the upstream; for a migration, identifies the part
+  std::string upstream = {};  // the upstream's name; only for federation links
+  // The exchange or queue at the upstream; for a migration, the group of queues that this link moves.
+  std::string source = {};
 
   friend auto operator<=>(const LinkKey&, const LinkKey&) = default;
 };
@@ -33,12 +34,12 @@ struct FormerQueue {
 
 struct Plan {
   LinkKey key;
-  NodeId node = {};           // unset if no node can run the link
-  std::uint64_t version = 0;  // the link restarts when this changes
+  NodeId node = {};           // the node that must run the link; unset if no node can
+  std::uint64_t version = 0;  // identifies the link's configuration; the link restarts when it changes
   std::uint64_t parameter_id = 0;
   // The link's definition, or a string that says why the link cannot run.
   std::variant<std::string, ShovelDefinition, Upstream, MigrationDefinition> definition = {};
-  std::vector<QueueId> queues = {};  // the queues of this part of a migration, ascending
+  std::vector<QueueId> queues = {};  // for a migration, the queues that this link moves, in ascending order
   // The node that holds the only replica of a queue at one of the link's ends, if there is such a queue. While that
   // node is cut off, the link can move no messages on any other node.
   NodeId bound_to = {};

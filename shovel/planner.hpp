@@ -12,7 +12,8 @@
 
 namespace warren::shovel {
 
-// One pass over the catalog, which may change between the steps.
+// Builds a Plan for each link in one pass over the catalog. The pass takes several steps, between which the catalog may
+// change.
 class Planner {
  public:
   static constexpr std::size_t kLinksPerVhostMax = 20'000;
@@ -20,11 +21,12 @@ class Planner {
   static constexpr std::size_t kUpstreamBytesPerVhostMax = 16 << 20;
   static constexpr std::size_t kUpstreamsPerObjectMax = 100;
 
-  // `nodes`: the nodes that can run links. `cluster_id`: see Environment. Requires: the catalog outlives the planner.
+  // `nodes`: the nodes that can run links. `cluster_id`: this cluster's unique id. Requires: the catalog outlives the
+  // planner.
   Planner(const broker::Catalog& catalog, std::uint64_t cluster_id, std::vector<NodeId> nodes,
           std::function<void(Plan)> on_plan);
 
-  // Does one step. Returns true when the pass is complete. The work counts against all budgets of the thread.
+  // Continues the pass, and returns true when it is complete. The work counts against all WorkBudgets of the thread.
   bool step(const WorkBudget& work);
 
  private:
@@ -48,7 +50,8 @@ class Planner {
   void plan_migration(const Migration& planned);
   // Plans the links of a federated exchange or queue. `object` supplies the kind, name, version and preferred node.
   void plan_federation(const Plan& object, const broker::EffectivePolicy* policy);
-  // `set`: the upstream set that contains `entry`, or null. `chooser`: see restrict_sources().
+  // Plans the link to one upstream. `set`: the upstream set that contains `entry`, or null. `chooser`: the user whose
+  // policy or upstream set selected the upstream.
   void plan_upstream(Plan plan, const JsonMap& entry, const broker::ParameterDefinition* set, std::string_view chooser);
   // Assigns the plan to a node, keeping its preferred node if that node can run it.
   void place(Plan plan);
@@ -59,14 +62,14 @@ class Planner {
   const std::function<void(Plan)> on_plan_;
   std::vector<VhostId> vhosts_;  // the vhosts still to visit
 
-  // The vhost that is being visited, and what is left of it.
+  // The vhost being visited. The members below count its links and list its unvisited objects.
   VhostId vhost_;
   std::string vhost_name_;
   std::size_t links_ = 0;
   std::size_t upstream_bytes_ = 0;
   std::vector<std::string> shovels_;
   std::vector<ExchangeId> exchanges_;
-  std::vector<QueueId> queues_;  // in descending order
+  std::vector<QueueId> queues_;  // the vhost's unvisited queues, in descending order
   std::vector<Migration> migrations_;
 };
 

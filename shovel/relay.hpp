@@ -15,8 +15,9 @@ struct Delivered {
   broker::MessageRef message;
   std::uint64_t tag = 0;
   bool redelivered = false;
-  std::string new_properties = {};       // encoded; empty if the properties stay unchanged
-  std::uint64_t dropped_body_bytes = 0;  // if not 0, the body was too long to keep, and the message is never published
+  std::string new_properties = {};  // the encoded properties to publish; empty if the message's own are kept
+  // The size of a body that was too long to keep, or 0; such a message is never published.
+  std::uint64_t dropped_body_bytes = 0;
 
   std::string_view properties() const { return new_properties.empty() ? message->properties() : new_properties; }
 };
@@ -28,25 +29,25 @@ struct Address {
   // If set, a message that the exchange does not route is counted and dropped, as for any publisher. Otherwise it
   // counts as refused. At the default exchange it is always refused, because the destination queue must be missing.
   bool drops_unroutable = false;
-  bool carries_redelivered = false;  // see broker::session::kRedeliveredTicket
+  bool carries_redelivered = false;  // the publish carries the redelivered flag, as broker::session::kRedeliveredTicket
   bool keeps_order = false;          // no message may overtake a refused one
 };
 
-// A refused message stays unacked at the source and is republished from here, because each requeue would count toward a
-// delivery limit. After a nack, all messages wait. A message that is returned, or closes the channel, lets later ones
-// overtake it.
+// Publishes a source's deliveries at a destination, and acks them at the source. A refused message stays unacked and is
+// republished from here, because each requeue would count toward a delivery limit. After a nack, all messages wait. A
+// message that is returned, or closes the channel, lets later messages overtake it.
 class Relay {
  public:
   struct Confirmed {
     std::uint64_t routed = 0;
-    std::uint64_t unroutable = 0;  // see Address::drops_unroutable
+    std::uint64_t unroutable = 0;  // messages that the exchange dropped; see Address::drops_unroutable
   };
 
   // Requires: the references outlive the relay, and it alone publishes and acks on the data channels.
   Relay(Client& source, Client& destination, const LinkSettings& settings, const Now& now)
       : source_(source), destination_(destination), settings_(settings), now_(now) {}
 
-  // Requires: empty().
+  // Sets where messages are published. Requires: empty().
   void set_address(Address address) { address_ = std::move(address); }
   void add(Delivered delivered);
   // Acks a delivery without publishing it.
@@ -58,8 +59,8 @@ class Relay {
   // Drops all messages, because the source's channel closes. Requires: !has_unconfirmed().
   void reset_source();
 
-  // When the current pause ends. The caller then calls begin_retry(), declares what the destination needs, and calls
-  // retry().
+  // When the pause after a refused message ends. The caller then calls begin_retry(), declares what the destination
+  // needs, and calls retry().
   Instant retry_at() const { return retry_at_; }
   void begin_retry();
   void retry();
@@ -68,7 +69,7 @@ class Relay {
   bool empty() const { return size() == 0; }
   std::size_t bytes() const { return bytes_; }
   bool has_unconfirmed() const { return !sent_.empty(); }
-  // All deliveries up to this tag are acked.
+  // The delivery tag up to which all deliveries are acked.
   std::uint64_t acked_tag() const { return acked_tag_; }
   // Why messages are waiting; empty if none was refused.
   const std::string& refusal() const { return refusal_.text; }
@@ -107,12 +108,12 @@ class Relay {
   Address address_;
   Ring<Held> unsent_;
   Ring<Held> sent_;    // published messages, with consecutive sequence numbers; the first is unconfirmed
-  Ring<Held> nacked_;  // used only while is_paused_
+  Ring<Held> nacked_;  // nacked messages that await a retry; used only while is_paused_
   Ring<Held> parked_;
-  std::size_t bytes_ = 0;             // the total size of the messages in these four containers
+  std::size_t bytes_ = 0;             // the total size of the messages in unsent_, sent_, nacked_ and parked_
   std::uint64_t first_sequence_ = 0;  // the sequence number of sent_.front(); 0 unless the channel is in confirm mode
-  std::size_t window_ = kWindowMax;   // limits sent_; grows from 1 after a pause
-  Confirmed confirmed_;               // confirmed since the last flush()
+  std::size_t window_ = kWindowMax;   // the maximum size of sent_; grows from 1 after a pause
+  Confirmed confirmed_;               // the messages confirmed since the last flush()
   std::uint64_t last_tag_ = 0;
   std::uint64_t acked_tag_ = 0;
   bool is_ack_due_ = false;  // an ack for all tags up to acked_tag_ must be sent

@@ -23,9 +23,9 @@ struct Conditions {
   bool is_serving = false;
   bool is_cut_off = false;          // a majority may run without this node, and take over its links
   bool has_leader = false;          // the cluster has a leader, so reassigned links soon show in the catalog
-  std::vector<NodeId> absent = {};  // nodes that are marked down, but may still run links
-  Instant yields_within_ms = 0;     // the time within which such a node notices that it is cut off
-  NodeId stopped_peer = {};         // the other node of a two-node cluster, if it stopped and no leader can commit that
+  std::vector<NodeId> absent = {};  // nodes that are marked down, but may still be running links
+  Instant yields_within_ms = 0;     // the time within which an `absent` node notices that it is cut off
+  NodeId stopped_peer = {};  // the other node of a two-node cluster, if it has stopped and no leader can mark it down
 
   friend bool operator==(const Conditions&, const Conditions&) = default;
 };
@@ -40,7 +40,8 @@ class Supervisor {
 
   Supervisor(NodeId self, Environment environment) : self_(self), environment_(std::move(environment)) {}
 
-  // Must be called at the deadline, and soon after the catalog or the conditions have changed.
+  // Plans, starts, stops and steps the links. Must be called at deadline(), and soon after the catalog or the
+  // conditions have changed.
   void tick(const Conditions& conditions, const Now& now);
   Instant deadline() const;
   void on_bytes(SocketId socket, std::string_view bytes, const Now& now);
@@ -49,7 +50,7 @@ class Supervisor {
   void on_closed(SocketId socket, std::string reason, const Now& now);
   // Restarts the link if it runs on this node.
   void restart(const LinkKey& key, const Now& now);
-  // The pending effects. The driver empties them after each of the calls above.
+  // The pending effects. The driver must carry them out and clear the list after each call that may add to it.
   Effects& effects() { return environment_.effects; }
 
   // Starts a planning pass without the usual pause. Once passes() reaches the returned number, the links match the
@@ -68,8 +69,8 @@ class Supervisor {
     std::uint64_t pass = 0;    // the last pass that produced this plan
     std::uint32_t number = 0;  // the number of the local link, which may be stopping; 0 if there is none
     WallSeconds planned_at = 0;
-    bool is_removed = false;  // the entry remains only until that link has stopped
-    // The last plan that had an own_queue. A definition that cannot run for a while keeps that queue.
+    bool is_removed = false;  // the link is no longer defined; the entry remains until it has stopped
+    // The last plan with an own_queue. That queue is kept while the link's definition temporarily cannot run.
     std::optional<Plan> with_queue;
     std::vector<Plan> with_former_queues;  // earlier values of with_queue, whose queues the link must empty
   };
@@ -80,8 +81,9 @@ class Supervisor {
   };
   struct Running {
     std::unique_ptr<Link> link;
-    Instant due_at = kNever;         // the link's key in timers_; never later than its deadline
-    std::optional<Cleanup> cleanup;  // nullopt if the link belongs to an entry
+    Instant due_at = kNever;  // the link's key in timers_; never later than its deadline
+    // The queue deletion that this link performs; nullopt if the link belongs to an Entry.
+    std::optional<Cleanup> cleanup;
   };
 
   bool needs_pass() const { return needs_pass_ || planned_version_ != environment_.catalog.version(); }
@@ -114,19 +116,20 @@ class Supervisor {
   const NodeId self_;
   Environment environment_;
   Conditions conditions_;
-  bool has_yielded_ = false;                  // set from being cut off until there is a leader again
-  std::optional<Instant> starts_held_until_;  // no link starts until then, because its former node may still run it
-  std::multimap<Instant, Cleanup> cleanups_;  // keyed by the time of their next attempt
+  bool has_yielded_ = false;  // this node was cut off and has not seen a leader since
+  // No link starts until this time, because its former node may still run it.
+  std::optional<Instant> starts_held_until_;
+  std::multimap<Instant, Cleanup> cleanups_;  // pending queue deletions, by the time of their next attempt
   std::size_t running_cleanups_ = 0;
   std::map<LinkKey, Entry> entries_;
   std::map<std::uint32_t, Running> running_;
   std::set<std::pair<Instant, std::uint32_t>> timers_;
   std::uint32_t last_number_ = 0;
-  std::optional<Planner> planner_;          // set during a pass
+  std::optional<Planner> planner_;          // the current planning pass; nullopt between passes
   broker::CatalogVersion planned_version_;  // the catalog version at the start of the last pass
   bool needs_pass_ = true;
-  std::uint64_t passes_ = 0;        // the number of completed passes
-  std::uint64_t awaited_pass_ = 0;  // passes up to this one start without a pause
+  std::uint64_t passes_ = 0;        // the number of completed planning passes
+  std::uint64_t awaited_pass_ = 0;  // planning passes up to this number start without a pause
   std::int64_t pass_units_ = 0;
   Instant next_pass_at_ = 0;
 };

@@ -27,7 +27,7 @@ class QueuePaging {
 
   // The lists from which paging picks the largest queues. Queues and mirrors keep their own entries up to date.
   broker::PagingLists& lists() { return lists_; }
-  // See Shard::set_large_body_bytes().
+  // Sets the memory used by all large message bodies in the process, counting each shared body once.
   void set_large_body_bytes(std::size_t bytes) { large_body_bytes_ = bytes; }
   // An upper bound on the memory used by ready messages. Each queue counts a shared body in full, so the sum is capped
   // at the size of all large bodies in the process. Without that cap, a fanout to many queues would page out a few
@@ -42,10 +42,10 @@ class QueuePaging {
   std::size_t ready_excess_bytes() const { return ready_bytes() - std::min(ready_bytes(), thresholds_.ready_bytes); }
   // By how much unacked messages exceed their memory limit.
   std::size_t unacked_excess_bytes() const { return lists_.unacked.excess_over(thresholds_.unacked_bytes); }
-  // By how many messages the replicated queues and the mirrors exceed their limit.
+  // By how many messages the ready messages in memory of all replicated queues and mirrors exceed their limit.
   std::size_t replicated_excess() const { return lists_.replicated.excess_over(settings_.replicated_messages); }
-  // Whether messages arrive faster than paging moves them out of memory.
-  // `exempt_bytes` of them do not count.
+  // Whether messages arrive faster than paging moves them out of memory. `exempt_bytes`: an amount of memory that is
+  // tolerated in addition to the limits.
   bool is_overfull(std::size_t exempt_bytes = 0) const {
     return ready_bytes() > 2 * thresholds_.ready_bytes + exempt_bytes ||
            unacked_excess_bytes() > thresholds_.unacked_bytes + exempt_bytes;
@@ -85,8 +85,8 @@ class QueuePaging {
   // Whether even the messages at the heads of the queues must be paged out. Consumers then wait for disk reads, so this
   // threshold is far above that of ordinary paging.
   bool must_evict() const { return ready_bytes() > thresholds_.ready_bytes + thresholds_.unacked_bytes; }
-  // Calls page_out for the largest entries of a list until they have freed about this many bytes. Spares the entries
-  // whose size is at most `kept`, in the unit of the list.
+  // Calls `page_out` for the largest queues in `list` until about `bytes` are freed. Skips queues whose size is at most
+  // `kept`, in the list's unit (bytes or messages).
   void page_out_largest(broker::PagingList& list, std::size_t kept, PageOut page_out, std::size_t bytes, const Now& now,
                         StoreJob& job);
   // Adds the metadata and shared-body references for the job's new entries: job.writes from `first_write` on, and

@@ -90,7 +90,7 @@ class QueueReconciler {
   // Loads a recovered replica into this shard's queue or mirror, or drops the replica if it is no longer needed.
   // Requires: the catalog assigns the queue to this shard.
   void restore(broker::RecoveredQueue recovered, const Now& now, HostEffects effects);
-  // Erases what recovery has found of a queue that was deleted while this node was down.
+  // Erases the recovered contents of a queue that was deleted while this node was down.
   void erase(const broker::RecoveredQueue& deleted, HostEffects effects);
   void drop(QueueId id, HostEffects effects);
   void add_lost_replicas(std::vector<broker::RecoveredQueue>& recovered) const;

@@ -12,7 +12,8 @@
 
 namespace warren::shard {
 
-// A queue gets its counters only with its first message. Requires: the catalog outlives this.
+// Counts a shard's messages per queue, per vhost and in total. A queue's counters are created with its first message.
+// Requires: the catalog outlives this.
 class QueueStatistics {
  public:
   explicit QueueStatistics(const broker::Catalog& catalog) : catalog_(catalog) {}

@@ -14,10 +14,10 @@
 namespace warren::shard {
 
 enum class SweepScope : std::uint8_t {
-  changed,  // policies were set or cleared
-  all,      // definitions may have changed too
-  added,    // only the queues that were passed to QueueSweep::add()
-  rest,     // nothing has changed: continues the sweep, with a new budget
+  changed,  // visit the queues because policies were set or cleared
+  all,      // visit all queues, because their definitions may have changed too
+  added,    // visit only the queues that were passed to QueueSweep::add()
+  rest,     // nothing new has changed: continue the current sweep with a new work budget
 };
 
 // A change in the state of a peer, which every queue must process.
@@ -42,11 +42,11 @@ class QueueSweep {
   static constexpr std::uint64_t kChangeUnits = 300;
 
   WorkBudget& work() { return work_; }
-  // Whether all queues have caught up with all changes, so that no sweep is needed.
+  // Whether every queue has processed all policy and peer changes, so that no sweep is needed.
   bool idle() const { return unvisited_.empty() && !is_due_; }
   void add_all() { is_due_ = true; }
   void add(QueueId queue) { unvisited_.push_back(queue); }
-  // Whether adding so many queues one by one is much cheaper than a sweep of all hosted queues.
+  // Whether visiting `count` queues individually is much cheaper than a sweep of all `hosted` queues.
   bool is_worth_adding(std::size_t count, std::size_t hosted) const {
     constexpr std::size_t kSweptPerAdded = 8;
     return !is_due_ && count * kSweptPerAdded < hosted && unvisited_.size() < 2 * hosted;
@@ -64,7 +64,8 @@ class QueueSweep {
     return std::span(changes_).last(std::min<std::size_t>(changes_.size(), change_count() - seen));
   }
 
-  // Calls visit(QueueId) until the work is spent. `queues`: a FlatMap with the ids of all queues as keys.
+  // Calls visit(QueueId) for the unvisited queues until the work budget is spent. `queues`: a FlatMap whose keys are
+  // the ids of all queues.
   template <class Queues, class Visit>
   void run(const Queues& queues, const Visit& visit) {
     while (!idle() && !work_.spent()) {

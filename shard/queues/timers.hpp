@@ -9,8 +9,8 @@
 
 namespace warren::shard {
 
-// Deadlines change more often than they expire, and mostly to a later time. So an entry only says when to check a
-// session or queue. A new one is added only if the deadline has become earlier.
+// A heap of the times at which sessions and queues must be checked for expired deadlines. Deadlines mostly move to a
+// later time, so an entry is added only if a deadline has become earlier; an entry may therefore fire early.
 class Timers {
  public:
   enum class Kind : std::uint8_t { session, queue };
@@ -27,7 +27,7 @@ class Timers {
     std::push_heap(heap_.begin(), heap_.end(), later);
   }
 
-  // Requires: next_ms() is not kNever.
+  // Removes and returns the earliest timer. Requires: next_ms() is not kNever.
   TimerEntry take() {
     std::pop_heap(heap_.begin(), heap_.end(), later);
     const TimerEntry entry = heap_.back();

@@ -11,7 +11,8 @@
 
 namespace warren::shard {
 
-// Every request finishes, because a transfer that times out leaves the queue on its owner (see QueueHost::transfer).
+// Tracks operators' requests to move queues to other nodes. Every request finishes, because a transfer that times out
+// leaves the queue on its owner (see QueueHost::transfer).
 class TransferRequests {
  public:
   struct Finished {
@@ -19,8 +20,8 @@ class TransferRequests {
     manage::Rows rows;  // one row for each transfer that this shard attempted
   };
 
-  // Starts the transfers of the queues that this shard owns; other shards handle the rest. QueueHost::end_batch() must
-  // follow.
+  // Starts the transfers of the queues that this shard owns; other shards handle the rest. The caller must call
+  // QueueHost::end_batch() afterward.
   void start(std::uint64_t query_id, const std::vector<manage::QueueTransfer>& moves, QueueHost& host, const Now& now);
   // Returns the requests whose transfers have all ended.
   std::vector<Finished> take_finished(const QueueHost& host, const broker::Catalog& catalog);

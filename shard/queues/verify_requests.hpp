@@ -15,13 +15,13 @@ class VerifyRequests {
  public:
   struct Finished {
     std::uint64_t query_id = 0;
-    manage::Rows rows;  // empty if this shard does not own the queue, or the queue has moved
+    manage::Rows rows;  // the comparison's result; empty if this shard does not own the queue, or the queue has moved
   };
 
-  // Requests beyond this limit get an empty result.
+  // The maximum number of concurrent requests. Further requests get an empty result.
   static constexpr std::size_t kRunningMax = 32;
 
-  // Starts comparing the queried queue with its mirrors. QueueHost::end_batch() must follow.
+  // Starts comparing the queried queue with its mirrors. The caller must call QueueHost::end_batch() afterward.
   void start(std::uint64_t query_id, const manage::ShardQuery& query, QueueHost& host, const Now& now);
   std::vector<Finished> take_finished(QueueHost& host);
   bool idle() const { return running_.empty(); }

@@ -29,12 +29,14 @@ class BulkWindow {
   };
   struct Item {
     ShardIndex to = 0;
-    std::int64_t bulk_bytes = 0;     // 0: not bulk, and held only to stay behind its receiver's earlier items
-    std::int64_t publish_bytes = 0;  // already charged to the window of publishes
+    // The item's size as bulk traffic; 0 if it is not bulk, and is held only to stay behind its receiver's earlier
+    // items.
+    std::int64_t bulk_bytes = 0;
+    std::int64_t publish_bytes = 0;  // bytes already charged to the publish window
     std::variant<broker::AddressedEvent, mirror::ReplicationMessage> content;
   };
 
-  // `base_bytes`: the window of an idle link.
+  // `base_bytes`: the window size while the link to the node is idle.
   explicit BulkWindow(std::int64_t base_bytes) : base_bytes_(base_bytes) {}
 
   bool must_hold(Receiver receiver, std::int64_t bulk_bytes, Instant now) const {
@@ -42,7 +44,7 @@ class BulkWindow {
     return bulk_bytes != 0 || held_.contains(receiver);
   }
   void hold(Receiver receiver, Item item);
-  // Whether more is held for the receiver than a single consumer's window usually allows.
+  // Whether the bulk bytes held for the receiver exceed kBacklogWindows times the base window size.
   bool is_backlogged(Receiver receiver) const;
   // Removes and returns the next held item that may be sent. After on_credit(), call it until it returns nothing.
   std::optional<Item> release(Instant now);
@@ -73,9 +75,9 @@ class BulkWindow {
   void expect_credit(std::int64_t bytes, bool is_for_bulk);
 
   std::int64_t base_bytes_;
-  std::map<Receiver, HeldItems> held_;     // no list is empty
+  std::map<Receiver, HeldItems> held_;     // the held items of each receiver; no list is empty
   Ring<Receiver> line_;                    // the keys of held_, in round-robin order
-  Ring<ExpectedCredit> expected_;          // in the order of sending
+  Ring<ExpectedCredit> expected_;          // the credit that the other node still owes, in the order of sending
   std::int64_t in_flight_bytes_ = 0;       // bulk that was sent and not yet credited
   std::int64_t unasked_bytes_ = 0;         // the part of in_flight_bytes_ for which no credit was requested yet
   Instant interval_ = 0;                   // the time of the last credit, divided by kRateInterval_ms

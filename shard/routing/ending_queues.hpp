@@ -22,11 +22,12 @@ class EndingQueues {
   EndingQueues(const broker::Catalog& catalog, const Thresholds& thresholds, broker::RemovalRecorder& removals)
       : catalog_(catalog), thresholds_(thresholds), removals_(removals) {}
 
-  // Whether Thresholds::ending_bytes is reached. Further publishes must be refused.
+  // Whether the kept publishes have reached Thresholds::ending_bytes. Further publishes must then be refused.
   bool is_full() const { return kept_bytes_ >= thresholds_.ending_bytes; }
-  // Keeps the message, which the caller confirms. Requires: !is_full().
+  // Keeps a publish until the queue's owner is available again. The caller confirms it. Requires: !is_full().
   void keep(QueueId queue, broker::Enqueue publish);
-  // Appends the publishes to queues whose owner is available again, and drops those to deleted queues.
+  // Appends to `commands` the kept publishes whose queue's owner is available again. Drops the publishes to deleted
+  // queues.
   void release(std::vector<broker::AddressedCommand>& commands);
   void on_deleted(QueueId queue);
 
@@ -41,7 +42,7 @@ class EndingQueues {
   const broker::Catalog& catalog_;
   const Thresholds& thresholds_;
   broker::RemovalRecorder& removals_;
-  std::map<QueueId, Publishes> kept_;  // no list is empty
+  std::map<QueueId, Publishes> kept_;  // the kept publishes of each queue; no list is empty
   std::size_t kept_bytes_ = 0;
 };
 

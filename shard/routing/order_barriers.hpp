@@ -30,8 +30,8 @@
 
 namespace warren::shard {
 
-// Holds only the commands of this shard's own sessions. Commands that the shard forwards for other shards are never
-// held, because they may include another shard's Barrier.
+// Holds back commands to a moved queue until the commands sent via its former owner have arrived. Only commands of this
+// shard's own sessions are held; commands forwarded for other shards may include those shards' Barriers.
 class OrderBarriers {
  public:
   // A Barrier for the caller to send.
@@ -63,10 +63,10 @@ class OrderBarriers {
   // Handles the reply to a Barrier, and releases the commands that waited for it. `exists`: the queue is still in the
   // catalog.
   void on_reply(const broker::BarrierPassed& reply, bool exists);
-  // Releases the barriers whose old route leads through that node, because the commands in flight to it are lost.
+  // Releases the barriers whose old route leads through `node`, because the commands in flight to it are lost.
   void on_peer_reset(NodeId node);
-  // The node is down or unreachable, and may answer much later. Releases the barriers that wait for it, except those
-  // that protect the order of earlier publishes.
+  // Call when `node` is down or unreachable, and so may answer much later. Releases the barriers that wait for it,
+  // except those that protect the order of earlier publishes.
   void on_peer_absent(NodeId node);
   // Starts a timeout for the publishes that a former owner forwards to the new `owner`. A reset of the link between
   // those two nodes loses such publishes, and neither node reports the loss.
@@ -82,7 +82,7 @@ class OrderBarriers {
   std::vector<broker::RouteAbandoned> take_abandoned() { return std::exchange(abandoned_, {}); }
   // Returns the released commands in order. They are older than all pending commands, and must be delivered first.
   std::vector<broker::AddressedCommand> take_released();
-  // Whether the publishers of this queue must wait.
+  // Whether the queue's publishers must wait, because the queue has a barrier and the held commands are too large.
   bool is_full(QueueId queue) const {
     return std::cmp_greater(held_bytes_, thresholds_.barrier_bytes()) && barriers_.contains(queue);
   }
@@ -91,10 +91,11 @@ class OrderBarriers {
  private:
   // The commands to one queue that wait for the answer to a Barrier.
   struct Hold {
-    QueueRef queue;  // with the epoch of the last Barrier
+    QueueRef queue;  // the queue, with the epoch for which the last Barrier was sent
     ShardAddress old_route;
-    NodeId owner;                // the owner to which the former owner has been forwarding
-    bool has_publishes = false;  // see start()
+    NodeId owner;  // the owner to which the former owner has been forwarding
+    // The commands on the old route may include publishes that the Resender has not numbered.
+    bool has_publishes = false;
     Instant deadline_ms = 0;
     int timeouts = 0;
     std::vector<broker::AddressedCommand> held = {};

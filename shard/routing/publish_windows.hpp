@@ -51,8 +51,8 @@ class PublishWindows {
   void charge(ShardAddress to, std::int64_t bytes);
   // Removes bytes that the destination has processed from its window.
   void on_processed(ShardAddress from, std::int64_t bytes);
-  // Notes that the last charge() to another node was a publish without confirm to this queue, so that its loss can be
-  // counted.
+  // Records that the last charge() for `node` was a publish to `queue` that requested no confirm, so that it can be
+  // counted if it is lost.
   void add_unconfirmed(NodeId node, QueueId queue);
   // Calls visit(queue, count) for the publishes without confirms that the node is not known to have processed.
   template <class Visit>
@@ -91,7 +91,7 @@ class PublishWindows {
   // Updates which nodes are stalled or overloaded, and returns the changes. Must be called in every step, before
   // anything is sent.
   Changes update(Instant now_ms);
-  // When update() may find a node stalled.
+  // The next time at which update() may find that a node has stalled.
   Instant deadline(Instant now_ms) const;
   bool stalled(NodeId node) const;
   // Returns the stalled node that a publish to the queue would wait for, or an empty id if the publish can be sent. A
@@ -101,14 +101,14 @@ class PublishWindows {
   // members, such as a quorum queue, the result is empty while a majority has room.
   std::vector<ShardAddress> full_mirror_windows(const broker::QueueDefinition& queue,
                                                 const broker::Catalog& catalog) const;
-  // Counts publishes that were rejected because this node is stalled.
+  // Counts a publish that was rejected because `node` is stalled.
   void count_rejected(NodeId node) { ++remote_[node].rejected; }
   std::uint64_t take_rejected(NodeId node) { return std::exchange(remote_[node].rejected, 0); }
   const std::vector<NodeId>& stalled() const { return stalled_; }
   const std::vector<NodeId>& overloaded() const { return overloaded_; }
 
  private:
-  // Consecutive publishes without confirms to one queue.
+  // Consecutive publishes to one queue that requested no confirms.
   struct Run {
     QueueId queue;
     std::uint64_t count = 0;

@@ -58,7 +58,7 @@ class Resender {
   bool is_full(QueueId queue) const {
     return kept_bytes_ > sender_.windows().thresholds().resender_bytes() && producer_ids_.contains(queue);
   }
-  // The number of unanswered publishes whose clients did not request a confirm.
+  // The number of kept publishes that their queues have not answered, and whose clients requested no confirm.
   std::uint64_t unconfirmed() const;
   bool idle() const { return producers_.empty(); }
   // Whether is_full() may have become false for a queue since the last call.
@@ -70,7 +70,7 @@ class Resender {
   // forward such a publish.
   bool has_unnumbered(QueueId queue, Instant now) const;
   std::size_t kept_bytes() const { return static_cast<std::size_t>(kept_bytes_); }
-  // Rejects the held publishes to the queue. Its owner answers the others.
+  // Rejects the held (unsent) publishes to a deleted queue. The queue's owner answers the publishes already sent.
   void on_deleted(QueueId queue);
 
   // Resends the queue's unanswered publishes to its new owner, or holds or rejects them if it cannot answer.
@@ -79,7 +79,7 @@ class Resender {
   // to the node, or holds or rejects them if their queue has no owner that can answer.
   void on_peer_lost(NodeId node, Instant now);
 
-  // Sends the held publishes whose queue has a reachable owner again, and rejects those that are no longer awaited.
+  // Sends the held publishes whose queue has a reachable owner again, and rejects those whose wait has ended.
   void review_held(Instant now);
   // reject() nacks the unanswered publishes to a queue that is missing from a catalog snapshot. reject_all() nacks all
   // unanswered publishes, after this node has discarded its generation.
@@ -96,7 +96,7 @@ class Resender {
     SessionRef publisher;
     broker::ChannelRef channel;
     std::uint64_t sequence = 0;  // the publisher's confirm sequence number; 0: no confirm was requested
-    Epoch first_sent_in;         // none: the publish has only been held, and never sent
+    Epoch first_sent_in;         // the queue's epoch when the publish was first sent; unset if it was never sent
     bool redelivered = false;
     broker::PublishOrigin origin = broker::PublishOrigin::client;
     bool needs_wal = false;
@@ -104,10 +104,10 @@ class Resender {
     broker::RouteBasis route = {};
   };
   struct Producer {
-    QueueRef queue;  // with the epoch of `owner`
+    QueueRef queue;  // the target queue, with the epoch in which `owner` owns it
     ShardAddress owner;
-    std::uint64_t first = 1;      // the number of kept[0]
-    Ring<KeptPublish> kept = {};  // never empty; the first publish is unanswered
+    std::uint64_t first = 1;      // the producer's sequence number for kept[0]
+    Ring<KeptPublish> kept = {};  // the publishes from the oldest unanswered one on; never empty
     Instant expires_at = kNever;
     bool is_held = false;
 

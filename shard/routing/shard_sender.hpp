@@ -23,8 +23,9 @@ namespace warren::shard {
 // traffic (see BulkWindow) while the link to a node is full.
 class ShardSender {
  public:
-  // `stalled_after_ms`: see PublishWindows. `bulk_window_bytes`: see BulkWindow. `peer_batch_bytes`: see
-  // limits::kPeerBatchBytes. Requires: `thresholds` outlives this.
+  // `stalled_after_ms`: the time without progress after which a node counts as stalled. `bulk_window_bytes`: the base
+  // size of each BulkWindow. `peer_batch_bytes`: the approximate size limit of a batch for another node. Requires:
+  // `thresholds` outlives this.
   ShardSender(NodeId node, ShardIndex self, ShardIndex shards, Instant stalled_after_ms = 10'000,
               std::int64_t bulk_window_bytes = limits::kBulkWindowBytes,
               std::size_t peer_batch_bytes = limits::kPeerBatchBytes, const Thresholds& thresholds = kDefaultThresholds)
@@ -53,7 +54,7 @@ class ShardSender {
   NodeId node() const { return node_; }
   bool is_local(ShardAddress address) const { return address == ShardAddress{node_, self_}; }
 
-  // Requires: the address is another shard's.
+  // Adds a queue command to the batch for `to`. Requires: `to` is another shard.
   void send(ShardAddress to, broker::AddressedCommand&& addressed);
   void send(ShardAddress to, mirror::ReplicationMessage message, bool is_catch_up = false);
   // Sends an event to a session. Returns true if the event is held back by a full link and the session is_backlogged().
@@ -62,7 +63,8 @@ class ShardSender {
   // Sends a message for the exchange history to another shard of this node.
   void send(ShardIndex to, broker::HistoryMessage history);
   void send(ShardIndex to, broker::CatalogProposal proposal) { batches_[to].proposals.push_back(std::move(proposal)); }
-  // Requires: the image that replaces the catalog is broadcast in the same step.
+  // Passes a queue with divergent messages to another shard of this node. Requires: the image that replaces the catalog
+  // is broadcast in the same step.
   void send(ShardIndex to, DivergentQueue queue) { batches_[to].divergent_queues.push_back(std::move(queue)); }
   // Sends a catalog command to all other shards of this node.
   void broadcast(const broker::Command& command);
@@ -105,13 +107,13 @@ class ShardSender {
   void on_credit(ShardAddress from, std::int64_t bytes);
   // Whether many deliveries to the session wait for the link to its node.
   bool is_backlogged(const SessionRef& session) const;
-  // Whether any window is full.
+  // Whether the publish flow-control window of any shard or node is full.
   bool full() const { return windows_.any_full(); }
   PublishWindows& windows() { return windows_; }
   const PublishWindows& windows() const { return windows_; }
-  // Discards the unsent batches, windows and owed credit for that node, because everything in flight to it is lost.
+  // Discards the unsent batches, windows and owed credit for `node`, because everything in flight to it is lost.
   void reset(NodeId node);
-  // Asks the driver to reset the batch stream with that node.
+  // Asks the driver to reset the batch stream with `node`.
   void reset_connection(NodeId node) { connection_resets_.push_back(node); }
 
   // Moves the collected batches to `effects`, labeled with the `revision` and `catalog_number` of this shard's catalog.
@@ -133,11 +135,11 @@ class ShardSender {
   void make_room(ShardAddress to, const broker::AddressedEvent& addressed);
   // Makes room in the batch for a replication message, and returns the bytes to charge to the flow-control window.
   std::int64_t make_room(ShardAddress to, const mirror::ReplicationMessage& message);
-  // Charges a publish of this message, which the caller adds to the batch next.
+  // Charges the message's size to the flow-control window of `to`. The caller adds the publish to the batch next.
   void charge_publish(ShardAddress to, const broker::Message& message);
   template <class Item>
   void append_item(std::vector<Item>& list, std::type_identity_t<Item>&& item);
-  // Charges bytes of publishes to the window. Their publisher may have to wait for the destination.
+  // Charges published bytes to the flow-control window of `to`. If that fills it, the publisher may have to wait.
   void use_credit(ShardAddress to, std::int64_t bytes);
   // Returns the bulk window for the link to `node`. Requires: `node` is not this node.
   BulkWindow& bulk_window(NodeId node) { return bulk_windows_.try_emplace(node, bulk_window_bytes_).first->second; }

@@ -18,11 +18,11 @@ class ConnectionTotals {
  public:
   using ClientTotals = broker::session::ClientTotals;
 
-  // `has_node_limit`: also adds up all clients of this node.
+  // `has_node_limit`: this node limits its connections or channels, so its total number of clients is counted too.
   ConnectionTotals(ShardIndex self, ShardIndex shards, bool has_node_limit = false)
       : self_(self), has_node_limit_(has_node_limit), shards_(shards) {}
 
-  // Returns the counts of this shard if they have changed.
+  // Returns this shard's connection and channel counts, or nullopt if they cannot have changed since the last call.
   std::optional<ClientTotals> count(const broker::Catalog& catalog, broker::session::ConnectionCounts& connections);
 
   // ---- on the controller shard ----
@@ -45,7 +45,7 @@ class ConnectionTotals {
   bool has_node_limit_;
   std::vector<ClientTotals> shards_;
   ClientTotals peers_;
-  Revision counted_revision_;  // catalog revision whose limits were used
+  Revision counted_revision_;  // the catalog revision at the last count()
 };
 
 }  // namespace warren::shard

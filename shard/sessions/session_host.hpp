@@ -36,7 +36,8 @@ struct DeleteAbandonedQueues;
 struct ReviewSessions;
 struct UpdatePartitions;
 
-// Sessions append what they send to the pending messages. Requires: all references outlive this.
+// Owns the sessions of one shard and passes input to them. The sessions append their outgoing commands to `pending`.
+// Requires: all references outlive this.
 class SessionHost {
  public:
   using Session = broker::session::Session;
@@ -64,7 +65,7 @@ class SessionHost {
   void on(const ClientDisconnected& input);
   void on(const ClientHungUp& input);
   void on(const BackendReplied& input);
-  // The timer of a session has expired.
+  // Call when the session's timer has expired.
   void tick(SessionId id);
 
   // ---- messages ----
@@ -98,15 +99,15 @@ class SessionHost {
   // whose node is starting can miss it. Call at deadline().
   void repeat_flushes();
   // Switches the sessions to the new owners of the moved queues, and then sends ReclaimsSent to each moved quorum
-  // queue. `forwarded`: see broker::OwnersMoved.
+  // queue. `forwarded`: the moves after which the former owner may forward this shard's publishes.
   void follow_owners(const std::vector<broker::OwnerChanged>& moves,
                      const std::vector<broker::OwnerChanged>& forwarded);
-  // Calls visit(session) for every session, without giving it anything to do.
+  // Calls visit(session) for every session, with read-only access.
   template <class Visit>
   void inspect(const Visit& visit) const {
     sessions_.for_each([&](SessionId, const std::unique_ptr<SessionEntry>& entry) { visit(entry->session); });
   }
-  // Returns null if the session is not on this shard.
+  // Returns the session with this id, or null if it is not on this shard.
   const Session* session(SessionId id) const {
     const std::unique_ptr<SessionEntry>* entry = sessions_.find(id);
     return entry == nullptr ? nullptr : &(*entry)->session;
@@ -126,7 +127,7 @@ class SessionHost {
   // earlier steps. Sessions then keep their deferred commands, because commands may cost far more than estimated, and
   // other clients would wait behind all of them.
   void run_turns(bool is_behind);
-  // Ends the step of every session that has had input since the last call. Returns false if there was no such session.
+  // Calls end_step() on every session that has received input since the last call. Returns false if there was none.
   bool end_steps();
   // Whether any session has served a user since the last call.
   bool take_served_user() { return std::exchange(context_.has_served_user, false); }
@@ -157,7 +158,8 @@ class SessionHost {
   // Sends connection.blocked to publishers that have been paused for a full destination for one second. `reason_of`
   // returns the reason as an AMQP short string.
   void report_waits(const std::function<std::string(const Destination&)>& reason_of);
-  // See Session::wait_for_disk(). Returns false if the session is not here.
+  // While `on` is set, blocks the connection as an alarm would, because it has published to a queue whose disk has
+  // failed. Returns false if the session is not on this shard.
   bool wait_for_disk(SessionId id, bool on);
   // Resumes each paused publisher for which none of its destinations is full any more.
   void resume_publishers(const std::function<bool(const Destination&)>& is_full);
@@ -170,8 +172,8 @@ class SessionHost {
     return state.pending_output_bytes() > settings_.thresholds.session_backlog_bytes ||
            (has_long_output(state) && exceeds_output_share(state, context_));
   }
-  // Asks the driver whether the clients of long-paused sessions are still there, if other clients may be waiting for
-  // their unacked messages. A socket that is not read would not show the end of its client. Call at deadline().
+  // Asks the driver to check whether the clients of long-paused sessions have disconnected, if other clients may be
+  // waiting for their unacked messages. A socket that is not read does not reveal a disconnect. Call at deadline().
   void check_paused_clients();
   // Ends a memory alarm that neither consumers nor paging can end; see LastResort. Call after each memory measurement.
   void relieve_memory(const LastResort::Measurement& memory);
@@ -191,27 +193,28 @@ class SessionHost {
   std::uint64_t vhost_channel_bytes_max() const { return settings_.session.vhost_channel_bytes_max; }
   Instant consumer_timeout_ms() const { return settings_.session.consumer_timeout_ms; }
 
-  // Appends the writes, closes, moves and changes of reading of all sessions with input in this step.
+  // Appends to `effects` the socket writes, closes, moves and SetReading changes of all sessions that received input in
+  // this step.
   void collect_effects(ShardEffects& effects);
 
  private:
-  // A session, and what the driver knows of it.
+  // A session and the host's bookkeeping for it.
   struct SessionEntry {
     explicit SessionEntry(Session&& hosted) : session(std::move(hosted)) {}
 
     Session session;
     Instant scheduled_ms = kNever;
-    std::size_t incomplete_bytes = 0;  // as last reported to incomplete_
-    bool busy = false;                 // is in busy_
-    bool reading = true;               // as last reported to the driver
-    bool dirty = false;                // has had input since its last end_step()
+    std::size_t incomplete_bytes = 0;  // the memory of partly received messages, as last reported to incomplete_
+    bool busy = false;                 // the session is listed in busy_
+    bool reading = true;               // whether the socket is being read, as last reported to the driver
+    bool dirty = false;                // the session has received input since its last end_step()
     bool closing = false;              // CloseSocket was emitted
     std::uint8_t paused_checks = 0;    // number of check_paused_clients() calls during the current pause; wraps around
-    bool is_stranger = false;          // is in strangers_
+    bool is_stranger = false;          // the session has not authenticated yet, and is listed in strangers_
     bool aborting = false;             // CloseSocket was emitted with at_once
     // Full destinations that the session has published to; reading stops until they have room.
     std::vector<Destination> full_destinations;
-    std::int64_t own_credit_bytes = 0;  // see use_own_credit()
+    std::int64_t own_credit_bytes = 0;  // the bytes that the connection may still publish to full destinations
     Instant credit_renews_at = 0;
     Instant report_at = kNever;  // when to send connection.blocked if the session is still paused
   };
@@ -235,7 +238,7 @@ class SessionHost {
   // sender's commands that exceed one step's work budget.
   void set_sender(SessionId id);
   void continue_commits();
-  // Continues with ProvisionalRoutes, until the budget is spent.
+  // Routes the provisionally routed publishes again (see ProvisionalRoutes), until the step's work budget is spent.
   void reroute();
   void limit_incomplete_messages();
   void close_for_blocked_work(SessionId id);
@@ -261,8 +264,8 @@ class SessionHost {
   std::vector<MoveSession> moves_;  // the sessions that move to another shard in this step
   IncompleteMessages incomplete_;
   std::set<QueueId> handing_over_;        // partitioned queues that had a hand-over at their last send_flushes()
-  Instant repeat_flushes_at_ = kNever;    // kNever: no hand-over is in progress
-  Instant check_paused_at_ = kNever;      // kNever: no session is paused
+  Instant repeat_flushes_at_ = kNever;    // when repeat_flushes() is due; kNever if no hand-over is in progress
+  Instant check_paused_at_ = kNever;      // when check_paused_clients() is due; kNever if no session is paused
   std::vector<SessionId> socket_checks_;  // the sockets to check in this step
   LastResort last_resort_;
   Instant next_report_at_ = kNever;  // lower bound for the report_at of all sessions

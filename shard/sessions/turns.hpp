@@ -32,9 +32,9 @@ class Turns {
   // Ends the turn of the session that next() returned. The session is queued again if it still has deferred commands.
   void end_turn();
 
-  // Defers those of the session's commands, from index `first` on, that exceed one step's work budget, or all of them
-  // if older commands are already deferred. Returns whether it deferred any. They are released in order in the
-  // session's turns.
+  // Defers the session's commands from index `first` on that exceed one step's work budget, or all of them if older
+  // commands are already deferred. Returns whether any were deferred. They are released in order in the session's
+  // turns.
   bool take_surplus(SessionId session, std::vector<broker::AddressedCommand>& commands, std::size_t first);
   // Appends as many of the session's deferred commands to `commands` as one step can process. Returns false if the
   // session has no deferred commands.

@@ -21,7 +21,7 @@ struct AlarmCauses {
   bool wal = false;    // WAL writes fail
   bool store = false;  // store writes fail
   bool descriptors = false;
-  bool node_disk = false;  // disk writes of any shard keep failing, or have hung for longer than clients wait
+  bool node_disk = false;  // disk writes of any shard keep failing, or have hung for longer than the wait limit
 };
 
 // Tracks the resource alarms of this node and its peers. Each set of alarms is a bit mask of broker::session::Alarm.
@@ -47,7 +47,7 @@ class Alarms {
   std::uint8_t own() const { return own_; }
   // The alarms that block publishers.
   std::uint8_t blocking() const { return blocking_; }
-  // How many times own() has gained an alarm.
+  // The number of times that this node has raised an alarm, as far as this shard knows.
   std::uint64_t raised() const { return raised_; }
   // Sets the combined alarms of the other nodes. Returns whether they changed; if so, the caller must call update().
   bool set_peers(std::uint8_t alarms) { return std::exchange(peers_, alarms) != alarms; }

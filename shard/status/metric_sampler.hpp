@@ -30,7 +30,8 @@ class MetricSampler {
   std::vector<QueueId> queues_;
   std::vector<QueueId> with_members_;
   std::vector<SessionId> sessions_;
-  std::vector<ExchangeId> exchanges_;  // filled only on shard 0, because every shard knows all exchanges
+  // The exchanges left to sample; filled only on shard 0, because every shard knows all exchanges.
+  std::vector<ExchangeId> exchanges_;
 };
 
 // Returns the shard's data damage counts. Visits every queue and mirror of the shard.

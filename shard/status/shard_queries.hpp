@@ -35,20 +35,21 @@ class ShardQueries {
   // steps. The caller must call QueueHost::end_batch() afterward.
   void start(const RunQuery& query, const broker::Catalog& catalog, QueueHost& queues, SessionHost& sessions,
              const Now& now);
-  // Answers QueryKind::empty_queues while the queues have not started, from what recovery has left in `settings`.
+  // Lists the empty queues (QueryKind::empty_queues) before the queues have started, using the recovered state in
+  // `settings`.
   void list_empty_on_disk(std::uint64_t query_id, const broker::Catalog& catalog, const ShardSettings& settings);
   // Continues a listing for about 0.3 ms, and returns the results of queries that have ended.
   void collect_results(const broker::Catalog& catalog, QueueHost& queues, const SessionHost& sessions, const Now& now,
                        std::vector<QueryResult>& results);
-  // The time when collect_results() or a step of messages() is due.
+  // The time at which collect_results() or the MessageInspector must run next.
   Instant deadline(Instant now) const { return listings_.empty() ? std::max(now, messages_.deadline()) : now; }
 
   MessageInspector& messages() { return messages_; }
   Timeline& timeline() { return timeline_; }
 
  private:
-  // The objects that a listing has not visited yet, and the rows of visited ones. Objects that are created
-  // meanwhile are left out.
+  // A listing in progress: the objects still to visit, and the rows collected so far. Objects created during the
+  // listing are omitted.
   struct Listing {
     std::uint64_t query_id;
     manage::ShardQuery query;

@@ -68,7 +68,7 @@ class ChunkRepairs {
   // idle().
   void step(const Now& now, RepairEffects effects);
   bool idle() const { return repairs_.empty() && postponed_.empty(); }
-  // When step() is due without input.
+  // The time at which step() must be called even if no input arrives.
   Instant deadline() const { return idle() ? kNever : deadline_; }
   // Returns the read replies that were held back for a repair. If a reply still carries an error, no replica holds its
   // missing messages.
@@ -90,7 +90,7 @@ class ChunkRepairs {
   struct Repair {
     std::uint64_t id = 0;
     persist::IoError error;             // the error of the read that found the damage
-    Instant began_at = kNever;          // kNever: before the first step()
+    Instant began_at = kNever;          // when the repair began; kNever before its first step()
     Instant asked_at = kNever;          // when requests were last sent; kNever: send them in the next step()
     std::vector<NodeId> answered = {};  // nodes that answered and are not asked again
     std::map<Position, broker::StoredMessage> found = {};  // messages recovered locally or from replicas
@@ -110,15 +110,15 @@ class ChunkRepairs {
     broker::PositionSet wanted;
     std::size_t reads = 0;  // the number of chunk reads in progress; never 0
     broker::WalRecordWriter records{};
-    std::vector<std::pair<broker::Priority, Position>> unread = {};  // the chunks left to read, from the back
+    std::vector<std::pair<broker::Priority, Position>> unread = {};  // the chunks left to read, taken from the back
     std::size_t bytes = 0;                                           // the memory size of the messages in `records`
     bool has_long_message = false;  // `records` holds a message above kRepairMessageBytes; only one is allowed
     bool is_full = false;           // a wanted message did not fit into the response
 
-    // Adds the message if it is wanted, and the answer has room for it.
+    // Adds the message to the response if it was requested and still fits.
     void offer(Position position, const broker::MessageRef& message, Instant deadline, const Now& now);
   };
-  using SupplyKey = std::pair<NodeId, std::uint64_t>;  // the node and the id of its repair
+  using SupplyKey = std::pair<NodeId, std::uint64_t>;  // the requesting node and the id of its repair
 
   // Requests more chunk reads for the supply. Returns false if no read is in progress, which means that the response is
   // complete.
@@ -129,8 +129,8 @@ class ChunkRepairs {
   // The nodes whose answer the repair still needs.
   std::vector<NodeId> unresponsive_nodes(const broker::QueueDefinition& queue, const Repair& repair) const;
   void on_second_read(const ChunkReply& reply);
-  // The positions in the chunk that the repair has not recovered yet. None: the chunk is no longer stored for the
-  // queue.
+  // Returns the positions in the chunk that the repair has not recovered yet, or nullopt if the queue no longer stores
+  // the chunk.
   std::optional<broker::PositionSet> missing_of(const broker::ChunkKey& key, const Repair& repair) const;
   void reply_to_waiting(Repair& repair, bool is_repaired);
   void on(NodeId from, QueueRef queue, const mirror::RepairRequest& request, const Now& now, RepairEffects& effects);

@@ -21,15 +21,17 @@ class KeyBlocks {
   // Returns a range that covers all keys that update() writes for `changed`; `first` is 0 if there are none.
   static broker::PositionRange written_positions(broker::PositionRange changed, const broker::KeyTable& keys);
 
-  // Notes the blocks that recovery has found, by their first positions.
+  // Records the queue's key blocks that recovery found in the store. `blocks` lists their first positions.
   void restore(QueueId queue, std::span<const Position> blocks);
-  // Adds to the job the blocks that overlap `changed`, and the erasure of all blocks without keys. `keys`: null if the
-  // queue has none, or has left this shard. Requires: with this job, the store has the messages at written_positions().
+  // Adds to the job writes for the key blocks that overlap `changed`, and erases for all blocks without keys. `keys` is
+  // null if the queue has no keys or has left this shard. Requires: once this job commits, the store contains the
+  // messages at written_positions().
   void update(QueueId queue, const broker::KeyTable* keys, broker::PositionRange changed, const Now& now,
               StoreJob& job);
 
  private:
-  std::map<QueueId, std::set<Position>> stored_;  // includes the changes of a running job; no set is empty
+  // The first positions of each queue's stored blocks, including a running job's changes; no set is empty.
+  std::map<QueueId, std::set<Position>> stored_;
 };
 
 }  // namespace warren::shard

@@ -10,8 +10,8 @@
 
 namespace warren::shard {
 
-// The store may be ahead of the WAL's checkpoint, and a mirror writes keys out of order. So the records are only
-// collected, and sorted once at the end.
+// Rebuilds one queue's deduplication keys during recovery. Records are collected, and sorted only at the end, because
+// the store may be ahead of the WAL's checkpoint and a mirror writes keys out of order.
 class KeyReplay {
  public:
   // Adds a block from the store, which counts as older than all WAL records. `encoded`: empty if the block is damaged.
@@ -19,11 +19,12 @@ class KeyReplay {
   bool add_block(Position block, std::string_view encoded);
   // Replays a keys, keys_forgotten or keys_expired record. Returns false if it cannot be decoded.
   bool apply(const broker::WalRecord& record);
-  // Returns the keys that are left, except those of the `lost` messages. Sets `has_dropped` if there were such keys.
+  // Returns the remaining deduplication keys, except those of the `lost` messages. Sets `has_dropped` if any key was
+  // omitted for that reason.
   broker::RecoveredKeys finish(const broker::PositionSet& lost, bool& has_dropped);
 
  private:
-  // Changes are numbered in the order of the WAL, from 1. A block has the number 0.
+  // A recovered key. `change` numbers its WAL record, from 1; it is 0 for a key from the store.
   struct AddedKey {
     broker::DeduplicationKey key;
     std::uint64_t change = 0;
@@ -40,7 +41,7 @@ class KeyReplay {
   std::uint64_t last_change_ = 0;
   Forgotten last_expiry_;
   std::vector<broker::DeduplicationKey> decoded_;  // the keys of the last block or record
-  broker::RecoveredKeys result_;                   // finish() adds the keys
+  broker::RecoveredKeys result_;                   // the result of finish(), which adds the keys to it
 };
 
 }  // namespace warren::shard

@@ -40,7 +40,7 @@ class QueueManifest {
   void put(std::string key, std::string value, Writes& kept);
 
   NodeId self_;
-  Records stored_;  // contains every key that is on disk after the writes returned so far
+  Records stored_;  // the manifest's records; includes every key that is on disk after the writes returned so far
 };
 
 }  // namespace warren::shard

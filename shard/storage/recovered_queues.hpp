@@ -27,13 +27,14 @@ class RecoveredQueues {
   void add(broker::ChunkMeta meta);
   void add(broker::QueueMeta meta);
   void add(QueueId id, const broker::ReplicaState& state) { queue(id).replica = state; }
-  // See KeyReplay::add_block(). May also be called after the records.
+  // Adds a stored block of deduplication keys; `encoded` is empty if it is damaged. Returns false if it cannot be
+  // decoded. May also be called after the WAL records.
   bool add(const KeyBlockId& block, std::string_view encoded) {
     return keys_of(queue(block.queue)).add_block(block.first, encoded);
   }
   // Makes take() drop all deduplication keys, because it is unknown which messages damage has destroyed.
   void distrust_keys() { distrusts_keys_ = true; }
-  // Must be called after the last chunk is added.
+  // Sorts each queue's chunks. Must be called after the last chunk is added.
   void sort_chunks();
   // Replays one WAL record of a queue. `is_stored`: the messages of the record's batch that bypassed the WAL have
   // reached the store. Returns false if stream offsets, arrival times or keys in the record cannot be decoded.
@@ -41,8 +42,8 @@ class RecoveredQueues {
   // Whether some messages bypassed the WAL and never reached the store. This is not damage: the process ended between
   // the two writes, and no confirm or ack was sent for these messages.
   bool has_holes() const { return has_holes_; }
-  // Whether a version, which shows how recent a replica is, was ignored because it covers messages that never reached
-  // the disk (see has_holes()). The replica would otherwise claim a batch that it holds only in part.
+  // Whether a replica version was ignored because it covers messages that never reached the disk (see has_holes()). The
+  // replica would otherwise claim a batch that it holds only in part.
   bool has_void_versions() const { return has_void_versions_; }
   // Whether take() has dropped deduplication keys whose messages may be lost. The disk still contains these keys.
   bool has_dropped_keys() const { return has_dropped_keys_; }
@@ -61,8 +62,9 @@ class RecoveredQueues {
  private:
   struct Queue {
     broker::QueueMeta meta;
-    std::vector<broker::ChunkMeta> chunks;        // sorted by priority and first position
-    std::vector<broker::StoredMessage> messages;  // strictly ascending by position; null message: removed
+    std::vector<broker::ChunkMeta> chunks;  // sorted by priority and first position
+    // Messages from the WAL, strictly ascending by position; a removed entry's message is null.
+    std::vector<broker::StoredMessage> messages;
     // The messages that would break the ascending order of `messages`, because a mirror's catch-up enqueues older
     // positions after newer ones. Keeping them apart spares removals a linear search. Contains no removed messages.
     std::map<Position, broker::StoredMessage> out_of_order;
@@ -71,7 +73,7 @@ class RecoveredQueues {
     // The messages that never reached the store; see has_holes(). No batch after a hole was acknowledged, so later
     // versions are ignored.
     std::vector<broker::PositionRange> holes;
-    std::unique_ptr<KeyReplay> keys;  // null: the queue has no deduplication keys
+    std::unique_ptr<KeyReplay> keys;  // the queue's deduplication keys; null if it has none
   };
 
   Queue& queue(QueueId id);

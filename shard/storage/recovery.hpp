@@ -22,7 +22,7 @@
 
 namespace warren::shard {
 
-// The state of one shard.
+// The recovered state with which one shard starts.
 struct RecoveredShard {
   std::vector<broker::RecoveredQueue> queues;  // ascending by id
   std::vector<DivergentQueue> divergent;
@@ -40,7 +40,7 @@ struct RecoveredNode {
 
 // The facts about the node that come from outside its store and WALs.
 struct RecoveryIdentity {
-  NodeId self = {};              // none: the node has no id yet
+  NodeId self = {};              // this node's id; unset if none is assigned yet
   std::uint64_t generation = 0;  // the Raft generation in which the node joined or founded its cluster
   bool is_restored = false;      // the data directory was restored from a backup
   bool has_had_peers = false;    // the node has been in a cluster, even if a damaged catalog does not show it

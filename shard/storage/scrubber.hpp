@@ -38,8 +38,8 @@ class Scrubber {
   const QueueHost& host_;
   const StorageSettings& settings_;
   bool has_started_ = false;
-  Instant due_at_ = kNever;         // kNever: scrubbing is off, or a chunk is being read
-  Instant pass_began_at_ = kNever;  // kNever: between two passes
+  Instant due_at_ = kNever;  // when the next chunk read is due; kNever if scrubbing is off or a read is in progress
+  Instant pass_began_at_ = kNever;  // when the current pass began; kNever between passes
   std::vector<QueueId> queues_;     // the queues left in this pass; queues_.back() is being read
   std::pair<broker::Priority, Position> next_chunk_;
   ScrubCounts counts_;

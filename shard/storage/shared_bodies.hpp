@@ -68,7 +68,8 @@ class SharedBodies {
   ShardIndex shard_;
   FlatMap<BodyId, BodyUse> body_uses_;                      // the reference count of each body
   std::map<broker::ChunkKey, std::vector<BodyId>> chunks_;  // the shared bodies of each chunk that has any
-  FlatMap<std::uintptr_t, Remembered> remembered_;          // by Message::body_address(); all are in body_uses_
+  // Stored bodies that may still be in memory, by Message::body_address(); all are in body_uses_.
+  FlatMap<std::uintptr_t, Remembered> remembered_;
   std::size_t forget_at_ = 0;  // the size of remembered_ at which the entries of freed bodies are purged
 };
 

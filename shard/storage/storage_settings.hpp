@@ -10,7 +10,7 @@
 namespace warren::shard {
 
 struct StorageSettings {
-  bool enabled = false;                    // false: nothing is stored or paged out
+  bool enabled = false;                    // whether the shard uses the disk; if false, nothing is stored or paged out
   std::size_t chunk_bytes = 64 << 10;      // approximate size of a chunk
   std::size_t job_bytes = 4 << 20;         // approximate message bytes written by one store job
   std::size_t read_ahead_bytes = 1 << 20;  // how far a queue reads ahead in its paged-out messages

@@ -32,7 +32,7 @@ namespace warren::shard {
 
 inline constexpr std::string_view kCheckpointPrefix = "checkpoint";
 inline constexpr std::string_view kProgressPrefix = "progress";
-// The key of StoreJob::damaged_through.
+// The store key under which StoreJob::damaged_through is saved.
 inline constexpr std::string_view kDamageKey = "damage";
 
 std::string checkpoint_key(std::uint32_t shard);
@@ -42,10 +42,10 @@ std::string queue_meta_key(QueueId queue);
 std::string replica_state_key(QueueId queue);
 bool is_replica_state_key(std::string_view key);
 std::string chunk_key(const broker::ChunkKey& key);
-// Body keys are greater than all chunk keys.
+// Returns the store key of a shared body. These keys sort after all chunk keys.
 std::string body_key(BodyId body);
 inline constexpr std::string_view kBodyPrefix = "\xff";
-// The keys of the blocks of deduplication keys are between those of the chunks and those of the bodies.
+// Returns the store key of a block of deduplication keys. These keys sort after chunk keys and before body keys.
 std::string key_block_key(const KeyBlockId& block);
 inline constexpr std::string_view kKeyBlockPrefix = "\xfe";
 
@@ -90,7 +90,7 @@ struct ChunkedMessage {
 // the bytes are invalid.
 bool read_chunked_message(broker::VarintReader& reader, Position& position, ChunkedMessage& one);
 
-// Fetches a shared body. False: it cannot be read.
+// Reads a shared body into `bytes`. Returns false if it cannot be read.
 using BodyFetch = std::function<bool(BodyId body, ByteBuffer& bytes)>;
 // Decodes a chunk. Returns false if the bytes are invalid or a shared body cannot be read; `messages` then contains
 // those that could be read. With a filter, only matching messages are built. Messages with a deadline after `due_until`

@@ -58,23 +58,23 @@ struct KeyBlockWrite {
 
 // One transaction of the store. The jobs of a shard run one after the other.
 struct StoreJob {
-  std::vector<broker::ChunkKey> erased_chunks;  // erased before the job's writes
+  std::vector<broker::ChunkKey> erased_chunks;  // chunks to erase before the job's writes
   std::vector<BodyId> erased_bodies;
   std::vector<BodyWrite> bodies;
   std::vector<broker::ChunkWrite> writes;
   std::vector<broker::ChunkMeta> chunk_metas;  // one per entry of `writes`, plus those of changed chunks
   std::vector<broker::QueueMeta> queue_metas;
   std::vector<QueueId> erased_queues;
-  std::vector<KeyBlockId> erased_key_blocks;  // erased before the job's writes
+  std::vector<KeyBlockId> erased_key_blocks;  // key blocks to erase before the job's writes
   std::vector<KeyBlockWrite> key_blocks;
   std::vector<broker::DefinitionWrite> definitions;
-  std::vector<Checkpoint> checkpoints;  // for one shard only, except during recovery
-  std::vector<WalProgress> progress;    // for one shard only, except during recovery
+  std::vector<Checkpoint> checkpoints;  // new WAL checkpoints; for a single shard, except during recovery
+  std::vector<WalProgress> progress;    // new WAL progress records; for a single shard, except during recovery
   std::vector<StoredReplicaState> replica_states;
   // The repaired contents of damaged chunks, whose metadata stays unchanged. They refer to no shared body.
   std::vector<broker::ChunkWrite> rewrites;
-  // Set only by recovery, after damage. A replicated queue with an id up to this one and no record on this disk may
-  // have lost all its records.
+  // The highest queue id that damage may have affected; set only by recovery. A replicated queue with an id up to this
+  // value and no record on this disk may have lost all its records.
   QueueId damaged_through;
   // The bytes saved because bodies in `writes` are shared with another chunk and need not be written again, minus a
   // fixed cost per reference.

@@ -15,7 +15,7 @@
 
 namespace warren::shard {
 
-// Requires: the arguments outlive this.
+// Builds a shard's store jobs, one at a time, and collects its chunk reads. Requires: the arguments outlive this.
 class StoreScheduler {
  public:
   StoreScheduler(WalTracker& wal_tracker, QueueHost& host, ChunkRepairs& repairs, ShardIndex shard)
@@ -33,7 +33,7 @@ class StoreScheduler {
   std::uint64_t on_job_done(StoreJobDone done, const Now& now);
   // The chunk reads that the shard passes to the driver at the end of this step.
   std::vector<broker::ChunkRequest>& chunk_requests() { return chunk_requests_; }
-  // Reading a chunk failed: the request waits for retry_requests(), which must be called with every Tick.
+  // Keeps a failed chunk read for retry_requests(), which must be called with every Tick.
   void on_read_failed(const broker::ChunkRequest& request) { failed_requests_.push_back(request); }
   void retry_requests();
   // When next() or retry_requests() should be called again without other input, or kNever.
@@ -42,7 +42,7 @@ class StoreScheduler {
   bool is_busy() const { return job_running_; }
   // Whether messages are being moved from memory to the store.
   bool is_paging() const { return paging_; }
-  // Whether the last job failed.
+  // Whether the last store job failed.
   bool is_failing() const { return failing_; }
 
   // Call when a graceful shutdown begins. From then on, each WAL fsync is recorded in the store without delay.
@@ -51,7 +51,8 @@ class StoreScheduler {
   bool is_up_to_date() const { return !job_running_ && !has_new_progress(); }
 
  private:
-  // Returns the erases that precede failed_job_, or that job itself if there are none. Requires: a job has failed.
+  // Returns a job with only the pending erases, which must run before failed_job_ is retried, or failed_job_ itself if
+  // there are none. Requires: a job has failed.
   StoreJob retry_failed_job();
   void on_erases_done(bool is_committed, const Now& now);
   bool has_new_progress() const;
@@ -68,10 +69,11 @@ class StoreScheduler {
   bool job_running_ = false;
   bool failing_ = false;
   bool paging_ = false;
-  std::uint64_t free_before_ = 0;       // the WAL segments below this one are released after the next commit
-  std::optional<StoreJob> failed_job_;  // waits for its retry; if a job is running meanwhile, that job has its erases
+  std::uint64_t free_before_ = 0;  // the WAL segments below this one are released after the next commit
+  // The job that awaits a retry; a job that runs meanwhile performs only its erases.
+  std::optional<StoreJob> failed_job_;
   Instant retry_ms_ = kNever;
-  bool flushing_segment_ = false;  // the oldest segment is being flushed; unflushed_ranges_ has what is left
+  bool flushing_segment_ = false;  // the oldest WAL segment is being flushed; unflushed_ranges_ lists what is left
   std::vector<std::pair<QueueId, SegmentRange>> unflushed_ranges_;
   std::vector<broker::ChunkKey> erased_chunks_;
   std::vector<broker::ChunkRequest> chunk_requests_;

@@ -30,7 +30,7 @@ using WriteNumber = std::uint64_t;
 // are copied to chunks. A queue with other records only, such as acks, has an entry too, because its metadata must be
 // stored.
 struct SegmentRange {
-  Position first = 0;  // 0: the segment contains no enqueue for this queue
+  Position first = 0;  // the first enqueued position; 0 if the segment contains no enqueue for this queue
   Position last = 0;
   std::optional<broker::ReplicaState> replica =
       {};                           // the replica state in the queue's last version record in the segment
@@ -47,7 +47,7 @@ struct RecoveredWal {
   std::uint64_t definitions_seq = 0;  // the sequence number of the last WAL write with definitions
   Epoch highest_epoch = {};           // the highest epoch of a message on this disk; for the controller
   std::uint64_t next_lsn = 0;         // the LSN at which this process starts writing
-  QueueId damaged_through = {};       // see StoreJob::damaged_through
+  QueueId damaged_through = {};       // queues with ids up to this may have lost records; see StoreJob::damaged_through
   bool has_stopped_in_order = false;  // the previous process shut down gracefully, and no WAL has changed since
   // The last in-sync set that the previous process knew for each of its classic queues whose local replica is now
   // damaged. Omits a queue that is not in the stored catalog, or whose epoch there differs from the replica's.
@@ -94,12 +94,13 @@ class WalTracker {
   std::optional<SplicedBytes> take_write();
   // Takes the buffer of a finished write back, for reuse.
   void return_buffer(ByteBuffer buffer) { buffers_.push_back(std::move(buffer)); }
-  // Must precede writing to records().
+  // Gives records() a buffer if it has none. Must be called before writing to records().
   void ensure_buffer();
 
   // ---- confirms that wait for the WAL ----
 
-  // Callers append to both lists: each event, and the queue whose records it waits for.
+  // The events to send once the WAL is durable. For each event that callers append, they append the queue whose records
+  // it waits for to queues_of_events().
   std::vector<broker::AddressedEvent>& events_when_durable() { return confirms_; }
   std::vector<QueueId>& queues_of_events() { return queues_of_confirms_; }
   // Call when the WAL is fsynced up to `write`. Moves the confirms that no longer have to wait to `events`.
@@ -110,7 +111,7 @@ class WalTracker {
   WriteNumber durable_write() const {
     return direct_writes_.empty() ? synced_write_ : std::min(synced_write_, direct_writes_.front().write - 1);
   }
-  // Like durable_write(), for each queue. Valid until the next call of a non-const function.
+  // Returns the last durable WAL write of each queue. The result is valid until the next call of a non-const function.
   broker::DurableWrites durable_writes() const { return {synced_write_, &first_unstored_}; }
   // Whether a WAL write that must precede the next store job still awaits its fsync (see must_precede_store()).
   bool holds_up_store() const { return synced_write_ < last_before_store_; }
@@ -136,8 +137,9 @@ class WalTracker {
     records_.set_direct_after(is_busy ? settings_.chunk_bytes / 2 : kNeverDirect);
     records_.set_direct_body_bytes(on ? settings_.direct_body_bytes : kNeverDirect);
   }
-  // On a disk with a high latency, many bytes wait even though its bandwidth would suffice to write them twice. The
-  // several fsyncs of a store commit would then only delay their confirms.
+  // Raises the number of unsynced bytes at which the disk counts as busy, according to its latency. A high-latency disk
+  // has many bytes in flight even with bandwidth to spare, and bypassing the WAL would then only delay confirms,
+  // because a store commit needs several fsyncs.
   void set_disk_latency(std::int64_t latency_us);
   bool has_direct_writes() const { return !direct_writes_.empty(); }
   // Returns the oldest runs of messages that bypassed the WAL, about one store job's worth. Requires: on_stored() was
@@ -187,7 +189,7 @@ class WalTracker {
   std::vector<broker::DefinitionWrite> take_definitions();
 
  private:
-  // A full segment, or all recovered ones together.
+  // A full WAL segment, or all recovered segments treated as one.
   struct Segment {
     std::uint64_t next_segment = 0;   // the number of the segment after it
     std::uint64_t next_position = 0;  // LSN of the next segment's start
@@ -223,7 +225,7 @@ class WalTracker {
   Ring<std::uint64_t> unsynced_lsns_;              // the end LSNs of the writes after synced_write_
   Ring<PendingWrite> pending_writes_;              // the writes that are not durable
   Ring<DirectWrite> direct_writes_;                // runs that bypassed the WAL and are not in the store yet
-  std::map<QueueId, WriteNumber> first_unstored_;  // the first write of each queue in direct_writes_
+  std::map<QueueId, WriteNumber> first_unstored_;  // for each queue in direct_writes_, its earliest write there
   std::size_t oversized_bytes_ = 0;
   std::size_t busy_bytes_ = settings_.direct_bytes;  // from this value of unsynced_bytes_ on, the disk counts as busy
   std::size_t taken_direct_writes_ = 0;  // how many leading entries of direct_writes_ are in the current store job
@@ -247,11 +249,12 @@ class WalTracker {
   bool has_stopped_in_order_ = false;
   std::map<QueueId, mirror::StoredInSync> last_in_sync_;
   Epoch highest_epoch_;
-  std::uint64_t definitions_seq_ = 0;  // numbers the writes with definitions, for recovery
+  std::uint64_t definitions_seq_ = 0;  // the sequence number of the last WAL write with definitions
   bool has_definitions_seq_ = true;    // false while the current write contains definitions but no sequence number yet
   bool has_durable_definitions_ = false;  // the current write contains definitions that need a prompt fsync
   bool has_segment_ = false;              // there is a current segment
-  std::map<std::string, broker::DefinitionWrite> definitions_;  // written to the WAL, and not taken for the store yet
+  // Definitions written to the WAL, but not yet passed to a store job.
+  std::map<std::string, broker::DefinitionWrite> definitions_;
 };
 
 }  // namespace warren::shard

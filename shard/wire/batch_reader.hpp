@@ -186,7 +186,7 @@ class BatchReader {
   broker::MessageRef read_head_for(const SharedBytesRef& body);
   void read_referred_messages(broker::PeerRecords& records);
 
-  // Properties must be valid, because later readers do not check them. Most messages have none.
+  // Whether the encoded message properties are valid. They are checked here because later readers do not check them.
   static bool are_valid_properties(std::string_view properties) {
     if (properties == amqp::kNoProperties) return true;
     amqp::PropertiesView view;
@@ -198,7 +198,8 @@ class BatchReader {
   std::span<const SharedBytesRef> detached_;  // the separately sent bodies that no message has claimed yet
   std::array<broker::MessageRef, kMessagesRemembered> remembered_;
   std::size_t remembered_count_ = 0;
-  std::vector<broker::MessageRef> large_messages_;  // indexed by their number within the batch
+  // The large messages read so far, indexed by their number within the batch.
+  std::vector<broker::MessageRef> large_messages_;
   bool has_referred_messages_ = false;
 };
 

@@ -26,7 +26,7 @@ class BatchSize {
   std::size_t new_bytes(const broker::Message& message);
   std::size_t count_item(std::size_t bytes);
 
-  FlatMap<std::uintptr_t, bool> seen_;  // the addresses of messages and of large bodies
+  FlatMap<std::uintptr_t, bool> seen_;  // the addresses of the messages and large bodies already counted
   bool has_item_ = false;
   std::size_t later_bytes_ = 0;
 };

@@ -49,12 +49,11 @@ static_assert(static_cast<std::size_t>(MessageEncoding::large_follows) ==
 // end_item() truncates the buffer to the bytes written.
 class BatchWriter {
  public:
-  // `detached`: if not null, receives the messages
-  // whose bodies must be sent separately (see encode()).
+  // `detached`: if not null, receives the messages whose bodies must be sent separately (see encode()).
   BatchWriter(broker::session::Output& output, std::vector<broker::MessageRef>* detached)
       : output_(output), out_(output.bytes()), detached_(detached) {}
 
-  // Whether records() writes the form that needs the tag replication_batch_referring.
+  // Whether the records refer to separate large messages. Their item then needs the tag replication_batch_referring.
   static bool refers_to_messages(const broker::PeerRecordsRef& records) {
     return records != nullptr && !records->messages.empty();
   }
@@ -148,7 +147,7 @@ class BatchWriter {
     WARREN_CHECK(message, "a sent item has a message");
     if (message->is_large()) [[unlikely]]
       return write_large(message);
-    // This is the only reference, so no other item of the batch has the message.
+    // This is the only reference, so no other item of the batch contains the message.
     if (!message->shared()) return write(message, MessageEncoding::follows);
     for (std::size_t back = 1; back <= kMessagesRemembered && back <= remembered_count_; ++back)
       if (remembered_[(remembered_count_ - back) % kMessagesRemembered] == message.get())

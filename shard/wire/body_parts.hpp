@@ -40,7 +40,7 @@ class BodyAssembler {
 
  private:
   std::vector<SharedBytesRef> complete_;
-  std::shared_ptr<SharedBytes> incomplete_;  // null: the next part begins a body
+  std::shared_ptr<SharedBytes> incomplete_;  // the body being assembled; null if the next part begins a new body
   std::size_t filled_bytes_ = 0;             // the bytes of incomplete_ received so far; less than its size
   std::size_t total_bytes_ = 0;              // the total size of complete_ and incomplete_
 };

@@ -20,8 +20,8 @@ class ReceivedBatches {
   // batches added so far must then be discarded.
   [[nodiscard]] bool add_body_part(std::string_view part) { return bodies_.add(part); }
 
-  // Calls receive(ShardIndex to, ShardBatch&) for the joined batches, and forgets them. Those for one shard keep their
-  // order. Requires: `receive` does not call this object.
+  // Calls receive(ShardIndex to, ShardBatch&) for each merged batch, and then clears them. The batches for one shard
+  // keep their order. Requires: `receive` does not call this object.
   template <class Receive>
   void take(const Receive& receive) {
     for (SendToShard& joined : batches_) receive(joined.to, joined.batch);

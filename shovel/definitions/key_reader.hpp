@@ -14,13 +14,14 @@
 
 namespace warren::shovel {
 
-// A key that is missing, null or invalid yields its default. Errors never quote a value, which may be a password.
+// Reads typed values from a runtime parameter's JSON object. A key that is missing, null or invalid yields its default.
+// Errors never quote a value, which may be a password.
 class KeyReader {
  public:
   // Requires: the value outlives the reader.
   explicit KeyReader(const JsonValue& value);
 
-  // Returns `key`, or its older name if only that is present.
+  // Returns the key name to read: `older` if only that is present, otherwise `key`.
   std::string_view either(std::string_view key, std::string_view older);
   const JsonValue* find(std::string_view key);
   // Reads a string of at most 255 bytes.
@@ -41,7 +42,7 @@ class KeyReader {
   std::string finish();
 
  private:
-  const JsonMap* keys_;  // null if the value is not an object
+  const JsonMap* keys_;  // the parameter's JSON object; null if the value is not an object
   std::set<std::string_view> known_;
   std::string error_;
 };

@@ -22,7 +22,8 @@
 
 namespace warren::shovel {
 
-// Makes its calls on the control channel of the source. The link consumes and forwards the messages itself.
+// Unbinds, drains and deletes the source queues of a shovel's earlier definitions, using the source's control channel.
+// The link consumes and forwards the messages itself.
 class FormerQueues {
  public:
   // Receives the number of ready messages in all former queues.
@@ -41,10 +42,10 @@ class FormerQueues {
   // unbind().
   const std::string* to_forward() const { return forwarded_ == nullptr ? nullptr : &forwarded_->former.name; }
   void on_delivery();
-  // Called when the connection to the source fails. Returns whether a deletion caused it; that deletion is not
-  // repeated.
+  // Called when the connection to the source fails. Returns whether deleting a former queue caused the failure; that
+  // deletion is not attempted again.
   bool learn_from(const Failure& failure);
-  // To be called in each step of the connection. Returns when it must be called again.
+  // Checks the former queues when due; call it in each step while connected. Returns when it must be called again.
   Instant poll();
 
  private:
@@ -69,7 +70,7 @@ class FormerQueues {
   const Plan& plan_;
   Environment& environment_;
   std::function<void()> reconnect_;
-  std::vector<Entry> entries_;  // oldest first; never resized
+  std::vector<Entry> entries_;  // the former queues, oldest first; never resized
 
   // The remaining members describe the current connection.
   Client* source_ = nullptr;

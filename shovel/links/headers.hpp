@@ -19,7 +19,7 @@ std::optional<amqp::Value> find_header(const Delivered& delivered, std::string_v
 // Returns the table's array of this name, or an empty array if there is none.
 amqp::Array hops_in(const amqp::Table& table, std::string_view name);
 void prepend_hop(amqp::Table& table, std::string_view name, amqp::Table hop);
-// Whether the hop is a table whose field `name` equals `text`.
+// Whether `hop`, an entry of a header such as x-received-from, is a table whose field `name` equals `text`.
 bool hop_has(const amqp::Value& hop, std::string_view name, std::string_view text);
 // Returns the hop's numeric field `name`, or 0 if the hop is not a table or lacks that field.
 std::int64_t hop_number(const amqp::Value& hop, std::string_view name);

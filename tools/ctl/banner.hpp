@@ -15,8 +15,8 @@ struct BannerValues {
   std::int64_t timeout_ms = 0;
 };
 
-// Returns the operation's banner with its placeholders replaced: {node}, {pid}, {timeout} in milliseconds, {timeout_s},
-// and arguments.
+// Returns the line that announces the operation, with its placeholders replaced: {node}, {pid}, {timeout} in
+// milliseconds, {timeout_s}, and the command's arguments.
 std::string banner(const Invocation& invocation, const BannerValues& values);
 
 }  // namespace warren::ctl

@@ -15,7 +15,7 @@ class CommandRun {
  public:
   CommandRun(const Invocation& invocation, NodeClient& client, const ToolEnvironment& environment);
 
-  // Returns the exit code.
+  // Runs the command, and returns its exit code.
   int run();
 
  private:
@@ -31,16 +31,17 @@ class CommandRun {
   int await_check(const char* check, std::string_view kind, std::string_view late);
   int await_in_sync_mirrors();
   int change_members();
-  // The arguments that name a queue or a partition.
+  // Returns the command's "queue", "vhost" and "partition" arguments.
   JsonMap queue_arguments() const;
   int sync_queue();
   int run_job();
-  // These are in command_membership.cpp. join_cluster() also runs change_cluster_node_type, which joins again.
+  // The membership commands, defined in command_membership.cpp. join_cluster() also implements
+  // change_cluster_node_type, which rejoins the cluster.
   int join_cluster();
   std::string completed_member() const;
   int await_arrival();
   int run_even_if_stopped();
-  // These are in command_moves.cpp.
+  // The commands that move queues, defined in command_moves.cpp.
   int rebalance();
   int decommission();
   int transfer_queue();
@@ -76,7 +77,7 @@ class CommandRun {
   void print_banner();
   // Prints a progress line, unless --quiet is set.
   void print_progress(std::string_view line);
-  // Tells a terminal what the command waits for, if that takes long. The next output removes the text.
+  // Shows on a terminal what the command is waiting for, if the wait is long. The next output removes the text.
   void show_waiting(std::string_view text);
   void print(const JsonValue& value);
   void print_table(const JsonList& rows);
@@ -95,7 +96,7 @@ class CommandRun {
   bool flag(std::string_view name) const { return flag_of(invocation_.arguments, name); }
   // The timeout of the whole command; negative if there is none.
   std::int64_t timeout_ms() const;
-  std::int64_t remaining_ms() const;  // negative: no timeout
+  std::int64_t remaining_ms() const;  // the time left until the command times out; negative if there is no timeout
   bool is_timed_out() const { return timeout_ms() >= 0 && client_.now_ms() - started_ms_ >= timeout_ms(); }
 
   const Invocation& invocation_;

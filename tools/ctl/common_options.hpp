@@ -12,8 +12,8 @@ namespace warren::ctl {
 
 // An option as given on the command line: "--name", "--name=value", "-x", "-x=value".
 struct ParsedOption {
-  std::string name;   // without the leading dashes, with '_' for '-'
-  std::string value;  // after '='
+  std::string name;   // the option's name without leading dashes, with each '-' replaced by '_'
+  std::string value;  // the text after '='
   bool has_value = false;
   bool is_short = false;
 
@@ -22,14 +22,14 @@ struct ParsedOption {
   }
 };
 
-// Returns nullopt if the word is not an option. "-" and "--" are not options.
+// Parses one word as an option. Returns nullopt if it is not an option; "-" and "--" are not.
 std::optional<ParsedOption> parse_option(std::string_view word);
 
 const std::vector<manage::Option>& common_options();
 // Whether the overview and shell completion offer this common option. A command's own help lists all of them.
 bool is_shown_option(const manage::Option& option);
 
-// The option of the commands that take a virtual host. All others accept and ignore it.
+// The --vhost option. Commands that take no virtual host accept and ignore it.
 inline constexpr manage::Option kVhostOption{"vhost", 'p', "vhost", "the virtual host; default: '/'"};
 
 // Sets a common option. Returns an error message if its value is invalid.

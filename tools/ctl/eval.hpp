@@ -12,8 +12,9 @@ namespace warren::ctl {
 // Runs a command on the node.
 using RunCommand = std::function<manage::AdminResult(const manage::OperationRequest&)>;
 
-// Returns the text of an Erlang term, or the error of a command. The error for an unknown expression lists the known
-// ones; it does not repeat the expression, which may contain a password.
+// Evaluates a known Erlang expression, and returns the result as the text of an Erlang term, or the failed command's
+// error. The error for an unknown expression lists the known ones; it does not quote the expression, which may contain
+// a password.
 manage::AdminResult evaluate(std::string_view expression, const RunCommand& run_command);
 
 }  // namespace warren::ctl

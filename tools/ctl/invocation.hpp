@@ -17,14 +17,14 @@ enum class Format : std::uint8_t { table, pretty_table, json, csv, erlang };
 
 // Options that every command accepts.
 struct CommonOptions {
-  std::string node;    // empty if no node was named
-  std::string url;     // empty for a node on this machine
+  std::string node;    // the target node; empty if none was named
+  std::string url;     // the node's HTTP API URL; empty for a node on this machine
   std::string cookie;  // the cluster secret, if given
   std::optional<double> timeout_s;
   Format format = Format::table;
-  bool quiet = false;  // no banner
+  bool quiet = false;  // print no banner line before the result
   bool headers = true;
-  bool has_long_names = false;  // node names with a full host name
+  bool has_long_names = false;  // node names include the fully qualified host name
   bool is_dry_run = false;      // only print what would be done
   std::string file;             // the output file; empty for standard output
 };
@@ -35,7 +35,7 @@ struct Invocation {
   CommonOptions common;
 };
 
-// The reason why a command line is invalid. The text is all that goes to standard error.
+// Why a command line is invalid. `text` is the complete output for standard error.
 struct UsageError {
   std::string text;
   int code = manage::kUsage;

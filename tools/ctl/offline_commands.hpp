@@ -7,7 +7,7 @@
 
 namespace warren::ctl {
 
-// Returns the exit code, or nullopt without doing anything if the command needs a node.
+// Runs a command that needs no node, and returns its exit code. Returns nullopt, doing nothing, for other commands.
 std::optional<int> run_offline(const Invocation& invocation, const ToolEnvironment& environment);
 
 }  // namespace warren::ctl

@@ -24,11 +24,11 @@ struct ToolEnvironment {
   PasswordReader read_password;
   std::function<std::unique_ptr<NodeClient>(const CommonOptions&)> open;
   std::function<std::unique_ptr<NodeClient>(const NodeUrl&)> open_url;
-  // Works like read_file_bytes(). For text files, use read_text().
+  // Reads a binary file, like read_file_bytes(). For text files, use read_text().
   std::function<FileContent(const std::string& path, std::size_t bytes_max)> read_file = {};
   // Replaces a file. Returns false if that fails.
   std::function<bool(const std::string& path, std::string_view text)> write_file = {};
-  std::string plugins_file = {};  // see plugins.hpp
+  std::string plugins_file = {};  // the path of the file that lists the enabled plugins
   // Opens a TCP connection and closes it. Returns the error, or an empty string on success.
   std::function<std::string(const std::string& host, std::uint16_t port, std::int64_t timeout_ms)> try_connection = {};
   bool is_terminal = false;  // whether `out` is a terminal
@@ -36,7 +36,7 @@ struct ToolEnvironment {
   std::function<void(std::string_view)> show_progress = {};
   // Returns the names of the nodes with a control socket on this machine.
   std::function<std::vector<std::string>()> local_nodes = {};
-  // See possible_data_directories().
+  // Returns the directories in which this machine's nodes may keep their data; see possible_data_directories().
   std::function<std::vector<std::string>()> data_directories = {};
 
   FileContent read_text(const std::string& path, std::size_t bytes_max = manage::kSettingsFileBytesMax) const {

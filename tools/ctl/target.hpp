@@ -9,12 +9,12 @@
 
 namespace warren::ctl {
 
-// Adds the operator's -n or --url to each command that a sentence suggests without a target, as in
-// "Stop it with 'warrenctl stop_app'". A password becomes a placeholder, because output is often shared.
+// Adds the operator's -n or --url option to each suggested command in `text` that names no node, as in "Stop it with
+// 'warrenctl stop_app'". A password becomes a placeholder, because output is often shared.
 std::string with_target(std::string text, const CommonOptions& options);
 
-// Does the same for a doctor report. The node addresses its suggested commands to itself, but an operator who uses
-// --url may be unable to reach it, or its name may belong to another cluster on the operator's machine.
+// If the operator used --url, replaces `-n NODE` with that option in a doctor report's suggested commands. The operator
+// may be unable to reach the node by name, or the name may belong to another cluster on their machine.
 void add_target(JsonMap& report, const CommonOptions& options);
 
 }  // namespace warren::ctl

@@ -34,7 +34,7 @@ std::string definition_text(std::string_view key, std::string_view value, bool e
 // decoded.
 bool print_value(persist::StoreTable table, std::string_view key, std::string_view value, std::size_t quote_max,
                  const Print& print);
-// Describes a replica's state, as the rest of a sentence about its queue.
+// Describes a replica's state, as a phrase that continues a sentence about its queue.
 std::string replica_state_text(const broker::ReplicaState& state);
 
 }  // namespace warren::logdump

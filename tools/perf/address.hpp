@@ -18,8 +18,8 @@ struct Address {
   bool tls = false;
 };
 
-// Parses amqp://user:password@host:port/vhost. Missing parts are those of `base`. Parts may be percent-encoded, and an
-// IPv6 address stands in brackets. The error is a message for the user.
+// Parses amqp://user:password@host:port/vhost. Missing parts are taken from `base`. Parts may be percent-encoded, and
+// an IPv6 address must be in brackets. The error is a message for the user.
 Result<Address, std::string> read_uri(std::string_view uri, const Address& base = {});
 
 }  // namespace warren::perf

@@ -7,7 +7,8 @@
 
 namespace warren::perf {
 
-// Each power of two is split into equal parts, so that any value is known to within one part in 128.
+// A histogram for percentiles. Each power of two is split into equal buckets, so that any value is accurate to one part
+// in 128.
 class Histogram {
  public:
   Histogram();
@@ -18,7 +19,7 @@ class Histogram {
   std::uint64_t count() const { return count_; }
   std::uint64_t max() const { return max_; }
   // The value that `percent` of the values do not exceed, rounded up by less than one part in 128 and never above
-  // max(). 0 when there are none. Requires: 0 < percent <= 100.
+  // max(). Returns 0 if the histogram is empty. Requires: 0 < percent <= 100.
   std::uint64_t percentile(double percent) const;
 
  private:

@@ -11,23 +11,24 @@
 
 namespace warren::perf {
 
-// The messages of one publisher with one routing key form a stream and are numbered from 0.
+// Identifies a message, and is stored at the start of its body. The messages of one publisher with one routing key form
+// a *stream*, and are numbered from 0.
 struct Marker {
-  std::uint64_t intended_ns = 0;  // when it should have been sent, on the monotonic clock
+  std::uint64_t intended_ns = 0;  // when the message was scheduled to be sent, on the monotonic clock
   std::uint32_t stream = 0;
   std::uint64_t sequence = 0;
 };
 
-// Shorter bodies have no marker and are not checked.
+// The size of an encoded Marker. Shorter bodies contain no marker and are not checked.
 inline constexpr std::size_t kMarkerBytes = 16;
 inline constexpr int kStreamBits = 20;
 inline constexpr std::size_t kStreamsMax = std::size_t{1} << kStreamBits;
 
-// Requires: `to` has room for kMarkerBytes, and the stream number is below kStreamsMax.
+// Encodes the marker at `to`. Requires: `to` has room for kMarkerBytes, and the stream number is below kStreamsMax.
 void write_marker(char* to, const Marker& marker);
 Marker read_marker(const char* from);
 
-// Returns the body of this size. In a message, the marker replaces its first bytes.
+// Returns the standard message body of this size. In a published message, the marker replaces its first bytes.
 std::string body_pattern(std::size_t bytes);
 
 struct IntegrityCounts {
@@ -36,10 +37,10 @@ struct IntegrityCounts {
   std::uint64_t repeated_flagged = 0;  // repeated deliveries with the redelivered flag
   std::uint64_t reordered =
       0;  // deliveries after a later message of the stream, at one consumer, without the redelivered flag
-  std::uint64_t corrupted = 0;  // size or content differs from the published message
+  std::uint64_t corrupted = 0;  // deliveries whose size or content differs from the published message
 };
 
-// Keeps one bit per message.
+// Detects lost, repeated and reordered deliveries, using one bit per message.
 class IntegrityChecker {
  public:
   IntegrityChecker(std::size_t queues, std::size_t consumers) : seen_(queues), highest_(consumers) {}
@@ -61,8 +62,9 @@ class IntegrityChecker {
 
   std::uint64_t distinct(std::size_t queue, std::uint32_t stream) const;
 
-  std::vector<std::vector<Seen>> seen_;              // by queue, then stream
-  std::vector<std::vector<std::uint64_t>> highest_;  // by consumer, then stream: the next expected sequence number
+  std::vector<std::vector<Seen>> seen_;  // the delivered messages, by queue and then by stream
+  // The next expected sequence number, by consumer and then by stream.
+  std::vector<std::vector<std::uint64_t>> highest_;
   IntegrityCounts counts_;
 };
 

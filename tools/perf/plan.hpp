@@ -25,8 +25,8 @@ enum class Mode : std::uint8_t {
 struct Plan {
   Mode mode = Mode::load;
 
-  std::vector<Address> addresses;          // connections are spread over these; at least one
-  std::vector<Address> publish_addresses;  // the addresses for publishers; at least one
+  std::vector<Address> addresses;          // the brokers over which connections are spread; never empty
+  std::vector<Address> publish_addresses;  // the brokers to which publishers connect; never empty
   std::uint32_t frame_max = limits::kFrameBytesMaxDefault;
 
   std::size_t publishers = 1;
@@ -34,9 +34,9 @@ struct Plan {
   std::size_t queues = 1;
   std::string prefix = "warren-perf";
   std::string exchange;                // the exchange type; empty for the default exchange
-  std::size_t bindings = 0;            // 0 means one binding per queue
-  std::vector<std::string> bind_keys;  // instead of generated bindings
-  std::vector<std::string> keys;       // instead of generated routing keys
+  std::size_t bindings = 0;            // the number of bindings; 0 means one per queue
+  std::vector<std::string> bind_keys;  // binding keys to use instead of generated ones
+  std::vector<std::string> keys;       // routing keys to use instead of generated ones
   amqp::Table queue_arguments;
   bool durable = false;
   bool auto_delete = false;
@@ -48,7 +48,7 @@ struct Plan {
   bool persistent = false;
   bool has_message_ids = false;
   bool mandatory = false;
-  std::uint64_t confirms = 0;  // publishes in flight per publisher; 0: no confirms
+  std::uint64_t confirms = 0;  // the limit on unconfirmed publishes per publisher; 0 disables confirms
   std::uint64_t rate = 0;      // messages per second for all publishers together; 0 for no limit
   std::uint64_t backlog = 0;   // the limit on undelivered publishes; 0 for none
 

@@ -11,10 +11,11 @@
 
 namespace warren::ctl {
 
-// Reads http[s]://[USER:PASSWORD@]HOST[:PORT][/PREFIX].
+// Parses the URL of RabbitMQ's HTTP API: http[s]://[USER:PASSWORD@]HOST[:PORT][/PREFIX].
 Result<NodeUrl, std::string> read_rabbit_url(std::string text);
 
-// After the first error all requests do nothing, and return empty values.
+// Sends a migration's requests to Warren and RabbitMQ. After the first error, all requests do nothing and return empty
+// values.
 class Brokers {
  public:
   // Requires: the client and the scope outlive this object.
@@ -26,7 +27,7 @@ class Brokers {
   JsonMap warren_definitions();
   Usage warren_usage();
 
-  // Sends a GET request, or a POST request if there is a body.
+  // Sends a GET request to RabbitMQ's HTTP API, or a POST request if there is a body.
   JsonValue ask_rabbit(const std::string& path, std::string body = {});
   Survey survey();
   Usage rabbit_usage(const Survey& survey);
@@ -40,7 +41,7 @@ class Brokers {
   // Returns RabbitMQ's connections, except those of the migration.
   JsonList rabbit_connections(const Survey& survey);
   JsonList list_rabbit_connections(const Survey& survey);
-  // Returns the connection of each row of migration_status that belongs to this RabbitMQ cluster.
+  // Returns the migration_status rows for this RabbitMQ cluster, with the columns that identify each link's connection.
   JsonList link_rows(const Survey& survey);
   void add_delayed_messages(const Survey& survey, const JsonMap& exchange, Usage& usage) const;
 

@@ -23,11 +23,12 @@ std::string_view declared_type(const JsonMap& queue);
 // Whether this is the default user of a new broker: guest, with the password guest.
 bool is_default_user(const JsonMap& user);
 
-// Returns the definitions in `wanted` for which `present` has none with the same identity.
+// Returns the definitions in `wanted` that `present` lacks, compared by identity_of().
 JsonMap missing_definitions(const JsonMap& wanted, const JsonMap& present);
-// Keeps the vhost with its contents, the users that have permissions in it, and the cluster's name if it has upstreams.
+// Removes all definitions except the vhost with its contents, the users with permissions in it, and the cluster name if
+// the vhost has federation upstreams.
 void keep_vhost(JsonMap& definitions, std::string_view vhost);
-// Removes the user for which is_default_user() holds, and its permissions. Returns whether there was one.
+// Removes the default user (see is_default_user()) and its permissions. Returns whether that user existed.
 bool remove_default_user(JsonMap& definitions);
 // Removes shovels and upstreams, which must not run on both brokers. Returns their number.
 std::size_t remove_links(JsonMap& definitions);
@@ -35,7 +36,7 @@ std::size_t remove_links(JsonMap& definitions);
 void remove_link_objects(JsonMap& definitions);
 // Removes kOwnPolicyKeys, and the policies that have no other key.
 void remove_own_policy_keys(JsonMap& definitions);
-// Removes the definitions that check_definitions has rejected. `refused` contains its rows.
+// Removes the definitions that the check_definitions command rejected. `refused`: that command's result rows.
 void remove_refused(JsonMap& definitions, const JsonList& refused);
 // Joins each user's tags into one string, which is the only form that RabbitMQ 3.8 accepts.
 JsonMap in_oldest_format(JsonMap definition);

@@ -7,7 +7,7 @@
 
 namespace warren::ctl {
 
-// Returns the exit code.
+// Runs `warrenctl migrate`, and returns the exit code.
 int run_migrate(const Invocation& invocation, NodeClient& client, const ToolEnvironment& environment);
 
 }  // namespace warren::ctl

@@ -11,8 +11,8 @@
 
 namespace warren::ctl {
 
-// Returns a serious finding for each such policy of the export `policies` that matches a queue of the export `queues`.
-// Their content may be anything. `version`: RabbitMQ's.
+// Returns a serious finding for each policy in `policies` whose message-ttl RabbitMQ ignores for a quorum queue in
+// `queues`, but Warren would apply. Both are exported definitions, and may be malformed. `version`: RabbitMQ's version.
 std::vector<Finding> new_quorum_ttls(const JsonMap& queues, const JsonMap& policies, std::string_view version);
 
 }  // namespace warren::ctl

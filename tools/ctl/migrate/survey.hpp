@@ -9,37 +9,40 @@
 
 namespace warren::ctl {
 
-// The responses of RabbitMQ's HTTP API. Their content may be anything.
+// The responses of RabbitMQ's HTTP API. They are not validated, and may be malformed.
 struct Survey {
   JsonMap overview;
-  JsonMap user;  // whoami
+  JsonMap user;  // the response of /api/whoami
   JsonMap definitions;
   JsonList queues;
   JsonList nodes;
-  JsonList connections = {};  // of the vhosts that are migrated, without the migration's own
+  JsonList connections = {};  // the connections to the migrated vhosts, except the migration's own
 
   bool is_warren() const { return text_of(overview, "product_name") == "Warren"; }
   std::string_view version() const { return text_of(overview, "rabbitmq_version"); }
-  // Without statistics, RabbitMQ reports no listeners, no plugins, and only the name, vhost and user of a connection.
+  // Whether RabbitMQ collects statistics. If not, it reports no listeners, no plugins, and only the name, vhost and
+  // user of a connection.
   bool has_statistics() const { return !flag_of(overview, "disable_stats"); }
-  // The name of the migration's parameters on Warren. It is the same through every node of RabbitMQ.
+  // The name of the migration's runtime parameters on Warren. It does not depend on which RabbitMQ node was surveyed.
   std::string migration_name() const;
 };
 
-// Whether the state in a row of a queue listing, of either broker, means that its messages cannot be counted.
+// Whether the queue's state, such as "down", means that its messages cannot be counted. `queue`: a row of either
+// broker's queue listing.
 bool is_unavailable_queue(const JsonMap& queue);
-// Returns the names of the rows of /api/nodes that are not running.
+// Returns the names of the nodes that are not running. `nodes`: the response of /api/nodes.
 std::vector<std::string> down_nodes(const JsonList& nodes);
 // Whether the connection is inside the broker, as those of shovels and other plugins are.
 bool is_direct_connection(const JsonMap& connection);
 // Whether RabbitMQ reports neither the protocol nor the label of this network connection.
 bool lacks_details(const JsonMap& connection);
 
-// Gives each queue its effective_policy_definition, of which RabbitMQ 3 without statistics reports only the names.
+// Adds effective_policy_definition to each queue that lacks it. Without statistics, RabbitMQ 3 reports only the names
+// of a queue's policies.
 void complete_queue_policies(Survey& survey);
 
-// Puts into the definitions what RabbitMQ implies: the types of queues, the default type of each vhost, and the cluster
-// name that upstreams know.
+// Adds to the definitions what RabbitMQ leaves implicit: each queue's type, each vhost's default queue type, and the
+// cluster name by which upstreams know the cluster.
 void complete_definitions(Survey& survey);
 
 // RabbitMQ's HTTP API escapes the reasons of its errors for HTML. Returns the plain text.
@@ -47,7 +50,7 @@ std::string without_html_escapes(std::string_view text);
 
 struct Listener {
   std::string node;
-  std::string host;  // an IPv6 address has no brackets
+  std::string host;  // the host name or address; an IPv6 address is not in brackets
   std::uint16_t port = 0;
 };
 // Returns the listeners for a protocol. `host` is the address at which the node that sent `overview` was reached.

@@ -12,13 +12,14 @@
 
 namespace warren::ctl {
 
-// Each call stores its outcome in error(), which is boost::beast::error::timeout after the deadline.
+// A blocking TCP or TLS connection. Each call stores its outcome in error(), which is boost::beast::error::timeout
+// after the deadline.
 class BlockingConnection {
  public:
   using Error = boost::system::error_code;
   using TlsStream = boost::asio::ssl::stream<boost::beast::tcp_stream&>;
 
-  // A negative timeout means none.
+  // Connects to the host. `timeout_ms` sets one deadline for all calls; if it is negative, there is no deadline.
   BlockingConnection(const std::string& host, std::uint16_t port, std::int64_t timeout_ms) : stream_(context_) {
     expire_after(timeout_ms);
     boost::asio::ip::tcp::resolver resolver(context_);
@@ -31,14 +32,14 @@ class BlockingConnection {
   void expire_after(std::int64_t timeout_ms) {
     if (timeout_ms >= 0) stream_.expires_after(std::chrono::milliseconds(timeout_ms));
   }
-  // Continues as a TLS client. `configure` gets the TlsStream before the handshake.
+  // Performs a TLS client handshake on the connection. `configure` is called with the TlsStream first.
   template <class Configure>
   void start_tls(boost::asio::ssl::context& settings, const Configure& configure) {
     configure(tls_.emplace(stream_, settings));
     tls_->async_handshake(TlsStream::client, [this](Error error) { error_ = error; });
     wait();
   }
-  // Calls start(stream, handler), which must begin one asynchronous read or write, and waits for that.
+  // Calls start(stream, handler), which must begin one asynchronous read or write, and waits for its completion.
   template <class Start>
   Error transfer(const Start& start) {
     const auto done = [this](Error error, std::size_t) { error_ = error; };

@@ -25,7 +25,7 @@ std::string find_run_directory(std::string_view node, const std::vector<std::str
 // Returns the error message for an unreachable node, with the results of all diagnostic checks.
 std::string diagnostics(std::string_view node, std::string_view why, const std::vector<std::string>& directories);
 
-// Returns the first existing directory that this user may not enter, or an empty string.
+// Returns the first of `directories` that exists but is inaccessible to the current user, or an empty string.
 std::string find_closed_directory(const std::vector<std::string>& directories);
 
 // Returns the error message for a node that this user may not access. `path`: its socket, or the inaccessible

@@ -18,7 +18,7 @@ struct NodeUrl {
   std::string password = "guest";
   bool has_tls = false;
   std::string ca_file = {};  // if empty, the system's certificate authorities are used
-  std::string prefix = {};   // the prefix of all paths
+  std::string prefix = {};   // the URL path prefix of all requests
 };
 
 // Extracts the address and credentials from the URL. Returns nullopt if its host or user is empty.
@@ -46,7 +46,7 @@ class HttpNodeClient : public NodeClient {
   const std::string& name() const override { return name_; }
   Result<manage::AdminResult, ConnectError> send_request(const manage::OperationRequest& request,
                                                          std::int64_t timeout_ms) override;
-  // Always nullopt, because the node may be on another machine.
+  // Always returns nullopt: the node may be on another machine, so its pid is of no use.
   std::optional<std::int64_t> pid() override { return std::nullopt; }
   std::optional<std::int64_t> read_pid(const std::string&) override { return std::nullopt; }
   bool is_running(std::int64_t) override { return false; }
@@ -58,8 +58,8 @@ class HttpNodeClient : public NodeClient {
   std::string name_;
 };
 
-// Opens a TCP connection and closes it. Returns the error, or an empty string on success. A negative timeout means
-// none.
+// Tests whether a TCP connection can be opened. Returns the error, or an empty string on success. A negative timeout
+// disables the time limit.
 std::string try_connection(const std::string& host, std::uint16_t port, std::int64_t timeout_ms);
 
 }  // namespace warren::ctl

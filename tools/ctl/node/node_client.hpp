@@ -12,7 +12,7 @@ namespace warren::ctl {
 
 struct ConnectError {
   enum class Kind : std::uint8_t {
-    unreachable,  // the request was not sent; `why` is the text of the diagnostics
+    unreachable,  // the request was not sent; `why` contains the diagnostics
     denied,       // the request was not sent, because this user may not access the node
     timed_out,
     broken,  // the connection closed before the response
@@ -27,7 +27,7 @@ class NodeClient {
   virtual ~NodeClient() = default;
 
   virtual const std::string& name() const = 0;
-  // A negative timeout means none.
+  // Sends a request to the node and waits for the result. A negative timeout disables the time limit.
   virtual Result<manage::AdminResult, ConnectError> send_request(const manage::OperationRequest& request,
                                                                  std::int64_t timeout_ms) = 0;
   // Returns the node's pid, or nullopt if it is unknown.

@@ -15,8 +15,8 @@ class SocketNodeClient : public NodeClient {
       : node_(std::move(node)), directories_(std::move(directories)), port_(std::move(port)) {}
 
   const std::string& name() const override { return node_; }
-  // Waits up to ten seconds if the node's process runs without a socket, because it is restarting. A node on another
-  // machine is reached through a local node, or else at `port`.
+  // Sends a request and returns the result. Waits up to ten seconds if the node's process runs without a socket,
+  // because it is restarting. A node on another machine is reached through a local node, or else at its cluster port.
   Result<manage::AdminResult, ConnectError> send_request(const manage::OperationRequest& request,
                                                          std::int64_t timeout_ms) override;
   std::optional<std::int64_t> pid() override;

@@ -8,11 +8,11 @@
 
 namespace warren::ctl {
 
-// An absent value is empty, a list is [a, b], a map is [{"k","v"}]. Control characters would break the table and are
-// escaped.
+// Formats a value as a table cell. An absent value is empty, a list is [a, b], and a map is [{"k","v"}]. Control
+// characters are escaped, because they would break the table.
 std::string cell(const JsonValue& value);
 
-// Counts characters as Unicode code points.
+// Returns the text's length in Unicode code points.
 std::size_t width(std::string_view text);
 
 }  // namespace warren::ctl

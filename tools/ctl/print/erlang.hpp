@@ -14,7 +14,7 @@ std::string erlang_atom(std::string_view name);
 std::string erlang_atoms(const JsonList& names);
 // Formats a JSON value. A string becomes a binary, an object a list of {name,Value}, and null `undefined`.
 std::string erlang_term(const JsonValue& value);
-// The result of cluster_status in the shape that RabbitMQ has kept for scripts since 3.7.
+// Formats the result of cluster_status as the Erlang term that RabbitMQ has kept stable for scripts since 3.7.
 std::string erlang_cluster_status(const JsonMap& status);
 // Turns an error of RabbitMQ such as "{:not_clustered, 'Text.'}" into "Text. (not_clustered)", a bare atom into a
 // sentence, and binaries into JSON strings. Other messages are unchanged.

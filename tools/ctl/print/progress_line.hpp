@@ -11,7 +11,8 @@
 
 namespace warren::ctl {
 
-// Draws with a thread of its own, because the tool blocks while it waits for a node.
+// A terminal line that shows what a long command is waiting for. It is drawn by its own thread, because the tool blocks
+// while it waits for a node.
 class ProgressLine {
  public:
   using Write = std::function<void(std::string_view)>;
@@ -35,7 +36,7 @@ class ProgressLine {
   const std::chrono::milliseconds delay_;
   std::mutex mutex_;  // guards the members down to has_ended_, and calls of write_
   std::condition_variable ended_;
-  std::string text_;  // empty while the line is hidden
+  std::string text_;  // the text to show; empty while the line is hidden
   bool is_drawn_ = false;
   bool has_ended_ = false;
   std::thread thread_;

@@ -8,10 +8,11 @@
 
 namespace warren::ctl {
 
-// The text ends with a newline unless it is empty. Without rows there is no header.
+// Formats the rows in the given format. The text ends with a newline unless it is empty. Without rows, no header is
+// printed.
 std::string print_rows(const JsonList& rows, Format format, bool headers);
 
-// Replaces the lists and maps in the cells with their JSON. A table would show them as Erlang terms, as rabbitmqctl
+// Replaces list and map cells with their JSON text. A table would otherwise show them as Erlang terms, as rabbitmqctl
 // does.
 JsonList with_json_cells(JsonList rows);
 

@@ -9,7 +9,7 @@
 namespace warren::ctl {
 
 std::string print_cluster_status(const JsonMap& cells);
-// `unit`: the unit for sizes (sizes.hpp).
+// Formats the result of the status command. `unit`: the unit for sizes, such as "mb" (see sizes.hpp).
 std::string print_status(const JsonMap& cells, std::string_view unit = {});
 
 }  // namespace warren::ctl

@@ -11,21 +11,21 @@
 
 namespace warren::ctl::rabbitmqadmin {
 
-// The words that a command takes after its name, and its use of the response.
+// The kind of a command: which arguments it takes, and what it does with the HTTP response.
 enum class Action : std::uint8_t {
   list,         // takes columns, and prints a listing
-  change,       // takes keys, and prints a confirmation
-  publish,      // takes keys, and says whether the message was routed
-  get,          // takes keys, and prints the messages
+  change,       // takes KEY=VALUE arguments, and prints a confirmation
+  publish,      // takes KEY=VALUE arguments, and prints whether the message was routed
+  get,          // takes KEY=VALUE arguments, and prints the messages
   export_file,  // takes a file, and writes the response into it
-  import_file,  // takes a file, and sends it
+  import_file,  // takes a file, and sends its contents as the request body
 };
 
-// A word KEY=VALUE. It becomes a field of the body, and may be a part of the path.
+// A KEY=VALUE argument of a command. It becomes a field of the request body, and may be part of the URL path.
 struct Key {
   std::string_view name;
   bool is_required = false;
-  bool is_json = false;                        // if false, the value is sent as a string
+  bool is_json = false;                        // the value is parsed as JSON; otherwise it is sent as a string
   std::optional<std::string_view> usual = {};  // the default value; without one, the field is omitted
   std::string_view alternative = {};           // a key that makes this one unnecessary
 };
@@ -38,7 +38,7 @@ struct CommandRow {
   // The path below /api. {KEY} stands for the value of that key, and {KEY:1} for its first letter.
   std::string_view path;
   std::vector<Key> keys = {};
-  std::string_view result = {};           // the word after the kind in the confirmation
+  std::string_view result = {};           // the verb in the confirmation, as in "queue declared"
   bool is_per_vhost = false;              // --vhost adds its value to the path
   std::vector<std::string> columns = {};  // the default columns; empty for all
   std::string_view json_column = {};      // an object shown as one column, instead of one column per field

@@ -11,8 +11,8 @@ namespace warren::ctl::rabbitmqadmin {
 // Returns the help on "subcommands" or "config", or all of it for an empty topic. Returns nullopt for an unknown topic.
 std::optional<std::string> help_text(std::string_view topic);
 
-// Returns how to get RabbitMQ's rabbitmqadmin version 2 if the command line looks like one of that tool, and otherwise
-// an empty string. Call it only for a command line that version 1 has rejected.
+// Returns advice on getting RabbitMQ's rabbitmqadmin version 2 if the command line looks like version 2 syntax, and
+// otherwise an empty string. Call it only for a command line that version 1 has rejected.
 std::string version_2_hint(const std::vector<std::string>& words);
 
 }  // namespace warren::ctl::rabbitmqadmin

@@ -16,7 +16,7 @@ namespace warren::ctl::rabbitmqadmin {
 // The request of a command, and what is needed to show its response.
 struct Plan {
   const CommandRow* command = nullptr;
-  std::string path;                  // starts with /api, and includes the query
+  std::string path;                  // the request's URL path; starts with /api, and includes the query
   JsonMap fields;                    // the body's fields; `publish` may still lack its payload
   std::vector<std::string> columns;  // the columns to show; empty for all
   std::string file;                  // the file for definitions or for the payload of `get`, if any

@@ -7,10 +7,10 @@
 
 namespace warren::ctl::rabbitmqadmin {
 
-// Returns one line of ASCII, with a space after each comma and colon.
+// Formats the value as one line of ASCII JSON, with a space after each comma and colon.
 std::string spaced_json(const JsonValue& value);
 
-// Returns one line per value, indented by two spaces per level, with sorted names.
+// Formats the value as multi-line JSON, indented by two spaces per level, with sorted keys.
 std::string indented_json(const JsonValue& value);
 
 }  // namespace warren::ctl::rabbitmqadmin

@@ -18,12 +18,13 @@ struct RestoredQueue {
 struct RestorePlan {
   std::vector<RestoredQueue> queues;
   std::vector<std::string> reserved_names;  // requested queues that are skipped because their names are reserved
-  // For import_definitions. The bindings must precede the messages, which may soon become dead letters.
+  // The definitions to import. The bindings must exist before the messages, which may soon be dead-lettered.
   JsonMap definitions;
 };
 
-// `saved` and `present` are the exported definitions of one vhost each; `present` is nullopt if the cluster lacks the
-// vhost. `only` selects one queue; without it, all durable queues and exchanges are restored.
+// Chooses the queues and definitions to restore. `saved` and `present` are the vhost's exported definitions in the
+// saved data and in the cluster; `present` is nullopt if the cluster lacks the vhost. `only` selects one queue; without
+// it, all durable queues and exchanges are restored.
 RestorePlan plan_restore(const JsonMap& saved, const std::optional<JsonMap>& present,
                          const std::optional<RestoredQueue>& only);
 

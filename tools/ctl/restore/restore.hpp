@@ -16,12 +16,12 @@ struct RestoreEnvironment {
 };
 
 struct RestoreReport {
-  JsonList rows;                  // one for each queue, with the columns of the command
-  std::vector<std::string> gaps;  // clauses about messages that are not restored
+  JsonList rows;                  // the command's output: one row per queue
+  std::vector<std::string> gaps;  // descriptions, for the operator, of what was not restored
   bool has_added_vhost = false;   // the restore created the vhost, which has no permissions yet
 };
 
-// `arguments`: the arguments of either command. An error does not undo what was already restored.
+// Runs restore_queue or restore_vhost with these arguments. An error does not undo what was already restored.
 Result<RestoreReport, manage::AdminError> restore_into_cluster(const JsonMap& arguments,
                                                                const RestoreEnvironment& environment);
 

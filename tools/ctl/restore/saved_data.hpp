@@ -18,9 +18,9 @@ namespace warren::ctl {
 
 // The node to which a data directory or a node-only backup belongs.
 struct SavedIdentity {
-  std::string name = {};  // empty if the directory belongs to no node
+  std::string name = {};  // the node's name; empty if the directory belongs to no node
   NodeId id = {};
-  bool is_disc = true;  // otherwise the directory contains only a part of the definitions
+  bool is_disc = true;  // the node is a disc node; otherwise the directory contains only some definitions
 };
 SavedIdentity read_saved_identity(const std::string& directory);
 
@@ -44,7 +44,7 @@ class SavedData {
 
   // The remaining functions require that definitions() contains the vhost and the queue.
 
-  // The messages that wait in the delayed exchanges of a vhost.
+  // Returns the number of messages that wait in the vhost's delayed exchanges.
   std::uint64_t delayed_count(const std::string& vhost) const;
   // Whether the backup skipped the queue, or the node lacked a complete replica of it or of one of its partitions.
   bool is_incomplete(const std::string& vhost, std::string_view queue) const;

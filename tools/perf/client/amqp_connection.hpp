@@ -30,7 +30,8 @@ struct ConnectionOptions {
   std::size_t read_bytes = 0;  // the size of the read buffer, and so the limit of one read
 };
 
-// The socket does not block, but connecting, call() and close() wait. All functions throw BrokerError.
+// An AMQP client connection on a non-blocking socket; only connecting, call() and close() wait. All functions throw
+// BrokerError.
 class AmqpConnection {
  public:
   // Connects, and completes the AMQP handshake.
@@ -42,10 +43,10 @@ class AmqpConnection {
   int socket() const { return socket_; }
   // The frame size negotiated with the broker.
   std::uint32_t frame_max() const { return frame_max_; }
-  // False while the broker blocks publishers.
+  // Whether publishing is allowed, that is, the broker has not blocked or paused this connection.
   bool may_publish() const { return !blocked_ && flow_; }
 
-  // Frames that are sent before any bytes of send_some().
+  // The buffer of outgoing frames, which are sent before any bytes passed to send_some().
   ByteBuffer& out() { return out_; }
   // Sends out(). Returns whether the socket took everything.
   bool flush();
@@ -55,9 +56,11 @@ class AmqpConnection {
   bool full() const { return full_; }
   void writable() { full_ = false; }
 
-  // Reads once. Returns false if there is no data. Requires: next() has returned false since the last call.
+  // Reads from the socket once. Returns false if no data was available. Requires: next() has returned false since the
+  // last call.
   bool receive();
-  // Returns the next received frame of a channel. Handles frames of the connection itself.
+  // Stores the next received channel frame in `frame`, or returns false if there is none. Connection-level frames are
+  // handled internally.
   bool next(amqp::Frame& frame);
 
   // Sends a method and waits for its response, whose strings are valid until more is received. Ignores other frames of
@@ -67,7 +70,7 @@ class AmqpConnection {
     amqp::append_method_frame(out_, channel, method);
     return await<Reply>(channel);
   }
-  // Waits for this method, as the response to an earlier request.
+  // Waits for the method `Reply` on the channel, as the response to an earlier request.
   template <class Reply>
   Reply await(ChannelNumber channel) {
     Reply reply;
@@ -89,9 +92,9 @@ class AmqpConnection {
   void flush_all();
   [[noreturn]] void fail_decoding(std::string_view method) const;
 
-  std::string name_;  // "host:port"
+  std::string name_;  // the broker's address as "host:port"
   int socket_ = -1;
-  std::unique_ptr<TlsClient> tls_;  // null for plain text
+  std::unique_ptr<TlsClient> tls_;  // the TLS layer; null for an unencrypted connection
   std::uint32_t frame_max_;
   std::size_t read_bytes_;
   std::unique_ptr<char[]> buffer_;

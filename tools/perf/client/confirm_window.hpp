@@ -56,7 +56,7 @@ class ConfirmWindow {
 
   std::uint64_t max_in_flight_;
   std::vector<Slot> slots_;
-  std::uint64_t oldest_ = 1;  // all tags before it are confirmed
+  std::uint64_t oldest_ = 1;  // the oldest tag that may still be unconfirmed
   std::uint64_t next_ = 1;
   std::uint64_t confirmed_ = 0;
 };

@@ -15,11 +15,11 @@ namespace warren::perf {
 
 class PerfConsumer {
  public:
-  // Requires: everything passed by reference outlives it. `body`: the expected body, apart from its marker.
+  // `body`: the expected message body, apart from its Marker. Requires: the references outlive this.
   PerfConsumer(const Plan& plan, std::size_t index, const std::string& body, Counters& counters);
 
   AmqpConnection& connection() { return connection_; }
-  // Subscribes. Deliveries may follow at once.
+  // Subscribes to this consumer's queue. Deliveries may follow at once.
   void start(const Topology& topology);
   // Handles all received frames.
   void read(std::uint64_t now_ns);

@@ -18,9 +18,9 @@ struct Counters {
   std::uint64_t delivered = 0;
   std::uint64_t redelivered = 0;
   std::uint64_t cancelled = 0;   // consumers that the broker cancelled
-  bool measuring = false;        // latencies are recorded
-  Histogram latency_ns;          // from the intended time of sending to the arrival
-  Histogram confirm_latency_ns;  // from the intended time of sending to the confirm
+  bool measuring = false;        // whether latencies are being recorded
+  Histogram latency_ns;          // the time from each message's scheduled send to its delivery
+  Histogram confirm_latency_ns;  // the time from each message's scheduled send to its confirm
   IntegrityChecker integrity;
 };
 

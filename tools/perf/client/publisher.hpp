@@ -16,30 +16,31 @@
 
 namespace warren::perf {
 
-// All messages are encoded in advance, in one buffer that is sent repeatedly. Only their markers and message IDs are
-// rewritten.
+// A publishing client of the load generator. All messages are encoded in advance, in one buffer that is sent
+// repeatedly. Only their markers and message IDs are rewritten.
 class Publisher {
  public:
-  // Requires: everything passed by reference outlives it.
+  // Requires: the references outlive this.
   Publisher(const Plan& plan, const Topology& topology, std::size_t index, Counters& counters);
 
   AmqpConnection& connection() { return connection_; }
   // Starts publishing at the plan's rate.
   void start(std::uint64_t now_ns);
-  // Publishes at most `most` messages. Returns whether more could be done at once.
+  // Publishes at most `most` messages. Returns whether more could be published immediately.
   bool publish(std::uint64_t now_ns, std::uint64_t most);
   // Handles confirms and returned messages.
   void read(std::uint64_t now_ns);
-  // Publishes only what is already prepared.
+  // Stops publishing, except for the messages that are already prepared for sending.
   void stop() { stopped_ = true; }
 
   bool idle() const { return unsent_.empty() && (!window_ || window_->in_flight() == 0); }
   // Whether the publisher has published its whole quota.
   bool finished() const { return unsent_.empty() && sent_ == quota_; }
   std::uint64_t messages() const { return sent_; }
-  // The time at which the next message is due. If it has passed, the message waits for something else.
+  // The time at which the plan's rate allows the next message. It may be in the past if something else delays
+  // publishing.
   std::uint64_t due_ns() const;
-  // Messages of each key that should arrive: neither returned nor nacked.
+  // The number of messages with one key that should be delivered, because they were neither returned nor nacked.
   struct ExpectedMessages {
     std::size_t key;
     std::uint32_t stream;
@@ -66,7 +67,7 @@ class Publisher {
   bool has_message_ids_;
   std::uint64_t quota_;
   double interval_ns_ = 0;  // the time between messages; 0 if the rate is unlimited
-  double offset_ns_ = 0;    // relative to the other publishers
+  double offset_ns_ = 0;    // this publisher's start delay, which staggers it against the other publishers
   std::uint64_t start_ns_ = 0;
   std::optional<ConfirmWindow> window_;
 

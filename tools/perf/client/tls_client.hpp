@@ -10,19 +10,20 @@
 
 namespace warren::perf {
 
-// Does not verify the broker's certificate. Resumes the session of the last closed connection of its thread.
+// The client side of a TLS connection. It does not verify the broker's certificate, and resumes the TLS session of the
+// last connection that its thread closed.
 class TlsClient {
  public:
   static constexpr std::size_t kRecordBytesMax = 16 << 10;
 
-  // Carries out the handshake, or throws BrokerError. Requires: the socket blocks now, and outlives this object.
+  // Performs the handshake, or throws BrokerError. Requires: the socket is in blocking mode, and outlives this object.
   explicit TlsClient(int socket);
   ~TlsClient();
 
-  // Like send() and recv(), with errno. Received bytes that are not returned stay in the socket, so poll() reports
-  // them.
+  // send() and receive() work like the system calls send() and recv(), including errno. Received bytes that are not
+  // returned stay in the socket, so poll() reports them.
   ssize_t send(std::string_view bytes);
-  // Requires: the buffer can hold a whole TLS record.
+  // Reads decrypted bytes into `to`. Requires: the buffer can hold a whole TLS record.
   ssize_t receive(char* to, std::size_t bytes_max);
 
  private:

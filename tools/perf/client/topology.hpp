@@ -12,7 +12,8 @@
 
 namespace warren::perf {
 
-// Messages differ by their key: a routing key, or headers. Requires: the plan outlives it.
+// The queues, exchange and bindings of a run. A *key* is the index of a routing key or a set of headers with which
+// messages are published. Requires: the plan outlives this.
 class Topology {
  public:
   explicit Topology(const Plan& plan);
@@ -28,7 +29,7 @@ class Topology {
   amqp::Table headers(std::size_t key) const;
   // Returns the queues that receive messages with this key and have a consumer, or nullopt if they are unknown.
   std::optional<std::vector<std::size_t>> queues_of(std::size_t key) const;
-  // Returns the keys that a publisher uses in turn: its share, or one that it shares with other publishers.
+  // Returns the keys that a publisher cycles through: its share of all keys, or one key shared with other publishers.
   std::vector<std::size_t> keys_of_publisher(std::size_t publisher) const;
 
  private:

@@ -14,7 +14,7 @@
 
 namespace warren::perf {
 
-// One run: warm-up, measurement, draining.
+// Runs one load test through its phases: warm-up, measurement and draining.
 class Load {
  public:
   explicit Load(const Plan& plan);
@@ -52,8 +52,9 @@ class Load {
   AmqpConnection control_;
   std::vector<std::unique_ptr<Publisher>> publishers_;
   std::vector<std::unique_ptr<PerfConsumer>> consumers_;
-  std::vector<bool> is_write_watched_;  // by index: publishers, then consumers
-  double declare_s_ = 0;                // the time taken to declare queues, exchange and bindings
+  // Whether each client's socket is polled for writability; publishers first, then consumers.
+  std::vector<bool> is_write_watched_;
+  double declare_s_ = 0;  // the time taken to declare queues, exchange and bindings
   int poll_ = -1;
   std::uint64_t deliveries_per_message_ = 1;
 
@@ -62,7 +63,7 @@ class Load {
   Sample to_;
   Sample last_printed_;
   std::uint64_t begin_ns_ = 0;
-  std::uint64_t progress_ = 0;  // deliveries and confirms at the last progress while draining
+  std::uint64_t progress_ = 0;  // the count of deliveries and confirms when draining last made progress
   std::uint64_t progress_ns_ = 0;
   std::uint64_t last_delivery_ns_ = 0;
   bool drained_ = true;

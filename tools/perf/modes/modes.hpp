@@ -11,7 +11,7 @@ struct RunResult {
   bool intact = true;  // nothing was lost, repeated, reordered or corrupted
 };
 
-// Publishes and consumes.
+// Runs the plan's publishers and consumers, and reports throughput and latency.
 RunResult run_load(const Plan& plan);
 // Opens and closes connections, channels or queues repeatedly.
 RunResult run_churn(const Plan& plan);
@@ -20,7 +20,7 @@ RunResult run_idle_connections(const Plan& plan);
 // Declares many queues, keeps them for a while, and deletes them.
 RunResult run_declare_queues(const Plan& plan);
 
-// Runs the mode of the plan.
+// Runs the mode that the plan selects.
 RunResult run(const Plan& plan);
 
 }  // namespace warren::perf

@@ -12,7 +12,7 @@
 
 namespace warren::perf {
 
-// Counters and clocks at one time.
+// A snapshot of a run's counters and CPU times.
 struct Sample {
   std::uint64_t at_ns = 0;
   std::uint64_t published = 0;
@@ -27,7 +27,7 @@ Sample take_sample(const Plan& plan, const Counters& counters, std::uint64_t now
 // Rounds to `digits` after the decimal point.
 double rounded(double value, int digits);
 
-// Returns percentiles in microseconds.
+// Returns the percentiles of a histogram of nanoseconds, converted to microseconds.
 JsonMap percentiles(const Histogram& ns);
 
 // Reports rates between two samples, totals and percentiles. `lost`: messages that did not arrive.
