@@ -55,7 +55,7 @@ class ProposalTimer {
   Instant repeats_at_ = 0;
 };
 
-// The input of one step of a ReplicaRelease. Requires: the referenced objects outlive the call.
+// The state of a queue on its owner, as ReplicaRelease reads it. Requires: the referenced objects outlive the call.
 struct ServingOwner {
   const broker::Catalog& catalog;
   const broker::QueueDefinition& queue;  // the queue, which this node owns

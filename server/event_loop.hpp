@@ -21,7 +21,7 @@ class PollBackoff {
  private:
   static constexpr unsigned kPauseMax = 256;
 
-  unsigned pause_ = 0;  // how many events to skip after a fruitless poll
+  unsigned pause_ = 0;  // how many events to handle without polling after a poll that found nothing
   unsigned events_left_ = 0;
 };
 

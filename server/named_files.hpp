@@ -8,8 +8,8 @@
 
 namespace warren::server {
 
-// Returns an error message for each unusable file of the TLS sections in use, the authentication backends and the
-// definitions.
+// Checks the files that the settings name. Returns at most one error message for each TLS section in use, one for the
+// authentication backends, and one for the definitions.
 std::vector<std::string> check_named_files(const Settings& settings);
 
 // Returns why the TLS files of `changed` would make the next start fail, or an empty string. Skips sections that

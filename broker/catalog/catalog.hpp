@@ -33,7 +33,7 @@ class Catalog : public ReplicatedCatalog {
   void set_cluster_state(const ClusterState& cluster_state);
   const ClusterState& cluster_state() const { return cluster_state_; }
 
-  // Returns a RouteBasis, which records for a route computed now whether this catalog is known to be current.
+  // Returns the tag to store with a route that is computed now. It records whether the catalog is known to be current.
   RouteBasis route_basis(Instant now) const {
     return cluster_state_.is_stale(now) ? RouteBasis() : RouteBasis::current_in(counters().generations.current());
   }

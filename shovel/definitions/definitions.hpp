@@ -112,8 +112,8 @@ std::string policy_author_for(const access::Principal& user, const broker::Catal
 // is an administrator. `user`: the author of the policy or upstream set that selected this upstream.
 void restrict_sources(Upstream& upstream, std::string_view user, const broker::Catalog& catalog);
 
-// Checks the value, and its author's access to local vhosts, and gives the command an id from `random`. Returns an
-// error message, or an empty string. Requires: is_link_component().
+// Validates the definition of a shovel or upstream, and its author's access to local vhosts. Sets `command.id` from
+// `random`. Returns an error message, or an empty string. Requires: is_link_component(command.component).
 std::string prepare_parameter(broker::SetParameter& command, const JsonValue& value, const broker::Catalog& catalog,
                               std::uint32_t random);
 

@@ -13,8 +13,8 @@
 namespace warren::broker {
 
 // Tracks the consumers that are held back by backpressure. A session is *backlogged* while many of its deliveries wait
-// for an inter-node link or for its socket. All queues of the shard then skip its consumers. They resume one at a time,
-// because otherwise each would receive a full window of deliveries at once.
+// for an inter-node link or for its socket. All queues of the shard then skip its consumers. Later the consumers resume
+// one at a time, because otherwise each would receive a full window of deliveries at once.
 class DeferredConsumers {
  public:
   struct Consumer {

@@ -123,7 +123,7 @@ class Liveness {
   PeerStatuses peer_statuses_;
   NodeStatus own_status_;
   std::map<NodeId, Instant> unreachable_since_;
-  // Since when each peer, even if reachable, cannot answer until the cluster commits again.
+  // The peers that cannot answer until the cluster commits again, even if they are reachable, and since when.
   std::map<NodeId, Instant> out_of_step_since_;
   // Since when each peer has been down, unreachable or in `out_of_step_since_`.
   std::map<NodeId, Instant> absent_since_;
