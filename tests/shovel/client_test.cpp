@@ -134,7 +134,7 @@ TEST_CASE_FIXTURE(OpenClient, "an ack that is due when the source's channel clos
 TEST_CASE("a message that RabbitMQ's delayed exchange returns counts as routed") {
   const auto unroutable = [](std::string information, std::int32_t delay_ms) {
     amqp::Table server;
-    server.set("information", std::move(information));
+    server.set("information", amqp::LongStr{std::move(information)});
     OpenClient open(std::move(server));
     ByteBuffer properties;
     amqp::encode_properties({.has_headers = true, .headers = {{{"x-delay", delay_ms}}}}, properties);
