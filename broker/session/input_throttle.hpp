@@ -93,7 +93,9 @@ class InputThrottle {
  private:
   static bool is_at_output_limit(const SessionState& session, const SessionContext& context) {
     const bool is_memory_short = (context.alarms & kMemoryAlarm) != 0;
-    const std::size_t own_max = is_memory_short ? limits::kOutputInAlarmBytesMax : limits::kOutputBytesMax;
+    // One large delivery must not stop the input, or a worker that publishes before it reads again would deadlock.
+    const std::size_t own_max =
+        is_memory_short ? limits::kOutputInAlarmBytesMax : limits::kOutputBytesMax + session.largest_body_bytes;
     return session.pending_output_bytes() > own_max || exceeds_output_share(session, context);
   }
   // The alarms that block the publishes of this connection.

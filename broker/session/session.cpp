@@ -264,6 +264,9 @@ void Session::end_step(SessionContext& context) {
       finish_method(channel, failure, context);
     else if (!send_window_updates(ctx) || !channel.cancelled_tags.empty())
       ctx.mark_unflushed();
+    // Nothing tells a session when an alarm ends or other connections release their share, so it checks again soon.
+    if (!channel.due_consumers.empty() && is_at_unacked_limit(session_, channel, context)) [[unlikely]]
+      timers_.check_unacked_within(context.now.instant_ms, 0);
     wants_turn_ |= channel.awaiting == ChannelWait::commit_rest;
     if (committing && channel.awaiting == ChannelWait::none) run_deferred(number, context);
   }

@@ -55,8 +55,8 @@ struct ChannelConsumer {
   bool window_update_due = false;  // the consumer is listed in Channel::due_consumers
   // The connection holds too many unacked deliveries, so this consumer's window updates are withheld.
   bool is_at_limit = false;
-  // The consumer subscribed while its connection was at the unacked limit, and is still paused.
-  bool starts_at_limit = false;
+  // The consumer has subscribed with its deliveries paused, and send_window_updates() has not resumed it yet.
+  bool starts_paused = false;
   bool is_announced = false;  // the event consumer.created was emitted, so consumer.deleted must follow
   // The number of deliveries that the consumer may receive in its current turn of the shared prefetch limit.
   std::uint32_t granted = 0;
@@ -264,7 +264,7 @@ struct Channel {
   }
   bool has_reply_tag(std::string_view tag) const { return reply_consumer && reply_consumer->tag == tag; }
   // Whether the consumer must stay paused, whatever the shared prefetch limit allows.
-  bool withholds_from(const ChannelConsumer& consumer) const { return is_close_waiting || consumer.starts_at_limit; }
+  bool withholds_from(const ChannelConsumer& consumer) const { return is_close_waiting || consumer.starts_paused; }
   // Returns the consumer that the waiting method adds or cancels, or none. That method handles the consumer's failure.
   ConsumerId pending_consumer() const {
     return awaiting == ChannelWait::queue_reply ? pending_request.consumer : ConsumerId{};

@@ -16,6 +16,13 @@
 namespace warren::broker::session {
 namespace {
 
+bool must_start_paused(const MethodContext& ctx, const ChannelConsumer& consumer) {
+  // Each subscription has a full window, so further ones would get around the limit.
+  if (!consumer.no_ack) return is_at_unacked_limit(ctx.session, ctx.channel, ctx.step);
+  // The client may have left by the time that an unresponsive owner answers, and its deliveries could not be requeued.
+  return consumer.owner_node != ctx.session.self.node && !ctx.step.catalog.node_reachable(consumer.owner_node);
+}
+
 // Makes the consumer one that the queue, in its present epoch, has not accepted yet. The handle and the window that it
 // had belong to the former subscription.
 void reset_consumer(MethodContext& ctx, ChannelConsumer& consumer, const QueueDefinition& queue,
@@ -31,10 +38,8 @@ void reset_consumer(MethodContext& ctx, ChannelConsumer& consumer, const QueueDe
   consumer.handle = {};
   consumer.awaits_owner = false;
   consumer.unreported_bytes = 0;
-  // Each subscription has a full window, so further ones would get around the limit.
-  consumer.starts_at_limit =
-      !consumer.no_ack && !consumer.stream && is_at_unacked_limit(ctx.session, ctx.channel, ctx.step);
-  if (consumer.starts_at_limit) ctx.request_window_update(consumer);
+  consumer.starts_paused = !consumer.stream && must_start_paused(ctx, consumer);
+  if (consumer.starts_paused) ctx.request_window_update(consumer);
 }
 
 Consume consume_request(const MethodContext& ctx, const ChannelConsumer& consumer) {

@@ -166,9 +166,9 @@ bool send_window_updates(MethodContext& ctx) {
     ChannelConsumer* consumer = channel.consumers.find(id);
     if (consumer == nullptr) return true;
     consumer->is_at_limit = is_at_limit && !consumer->no_ack;
-    if (consumer->is_at_limit || (consumer->starts_at_limit && !consumer->handle)) return false;
+    if (consumer->is_at_limit || (consumer->starts_paused && !consumer->handle)) return false;
     consumer->window_update_due = false;
-    if (std::exchange(consumer->starts_at_limit, false) && !consumer->paused && !channel.is_close_waiting)
+    if (std::exchange(consumer->starts_paused, false) && !consumer->paused && !channel.is_close_waiting)
       ctx.send(consumer->queue, Pause{consumer->handle, false});
     // With no bytes, the consumer has resubscribed since, and has a full window.
     if (consumer->unreported_bytes != 0)

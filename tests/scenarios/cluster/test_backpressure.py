@@ -9,6 +9,7 @@ from tests.support.amqp.frames import method_bytes
 from tests.support.api import metric
 from tests.support.clients import confirming
 from tests.support.doctor import find
+from tests.support.mirrored import fill, numbered
 from tests.support.operated import operated
 from tests.support.tenant.bystander import heap_bytes
 from tests.support.waiting import PATIENCE, wait_for
@@ -108,3 +109,56 @@ def test_unread_output_of_a_vhost_is_bounded(cluster):
     assert node.ctl_code("check_alarms") == 0
     other = confirming(node.connect(vhost="other").channel())
     other.publish_confirmed(other.queue(), b"served")
+
+
+def test_a_large_unread_delivery_does_not_stop_the_input(cluster):
+    """A worker can publish a large result while its next large message is still unread."""
+    node = cluster.node("a").start()
+    body = bytes(30 << 20)
+    observer = confirming(node.channel())
+    for queue in ("in", "out"):
+        observer.queue(queue=queue)
+    observer.publish_confirmed("in", body)
+    worker = node.channel()
+    worker.send("basic.consume", queue="in")
+    wait_for(lambda: observer.ready("in") == 0)
+    worker.publish("out", body)
+    wait_for(lambda: observer.ready("out") == 1)
+
+
+def test_a_paused_consumer_resumes_when_the_alarm_ends(cluster):
+    """A consumer that an alarm has stopped at its unacked limit continues without sending anything."""
+    node = cluster.node("a").start()
+    publisher = confirming(node.channel())
+    publisher.queue(queue="q")
+    for _ in range(BACKLOG):
+        publisher.publish("q")
+    assert all(publisher.outcomes(BACKLOG, within=10 * PATIENCE))
+    node.ctl("set_vm_memory_high_watermark", "absolute", "1")
+    wait_for(lambda: find(node, "memory_alarm"))
+    consumer = node.channel()
+    consumer.consume("q")
+    with contextlib.suppress(Timeout):
+        while consumer.next(within=2):
+            pass
+    assert find(node, "unacked_limit")
+    node.ctl("set_vm_memory_high_watermark", "0.6")
+    consumer.expect("basic.deliver", within=PATIENCE)
+
+
+def test_a_consumer_that_has_left_drains_no_queue(cluster):
+    """An auto-ack consumer gets no messages if it subscribes and leaves while the queue's owner is unresponsive."""
+    a, _, c = cluster.form("disc", "disc", "disc")
+    c.declare(queue="q", durable=True)
+    fill(c, numbered(100), "q")
+    c.freeze()
+    wait_for(lambda: a.running() == "ab")
+    leaving = a.channel()
+    leaving.send("basic.consume", queue="q", no_ack=True)
+    leaving.expect_silence()
+    leaving.connection.close_socket()
+    staying = a.channel()
+    staying.send("basic.consume", queue="q", no_ack=True)
+    c.thaw_and_rejoin()
+    staying.expect("basic.consume-ok")
+    staying.expect_bodies(*numbered(100))
