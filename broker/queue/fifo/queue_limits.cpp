@@ -27,7 +27,8 @@ QueueLimits::QueueLimits(const QueueSettings& settings, Instant now)
 }
 
 void QueueLimits::continue_from(const QueueLimits& former) {
-  last_used_ = former.last_used_;
+  // A new expiry counts from now, as in RabbitMQ. Otherwise it could delete an idle queue before any client can use it.
+  if (expires_ms_ == former.expires_ms_) last_used_ = former.last_used_;
   has_newer_messages_ = former.has_newer_messages_;
   if (share_ && !former.share_) apply_share(former.max_length_, former.max_body_bytes_);
 }

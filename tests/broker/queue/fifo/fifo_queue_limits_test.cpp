@@ -226,14 +226,16 @@ TEST_CASE("a new time to live applies only to later messages") {
   CHECK(f.queue.stats().ready == 0);
 }
 
-TEST_CASE("a new expiry counts from now, and a changed one from the last use") {
-  QueueFixture f;
+TEST_CASE("a new or changed expiry counts from now, and other changes do not restart it") {
+  QueueFixture f({.max_length = 10});
   f.advance(1000);
   f.apply_settings({.expires_ms = 100});
   CHECK(f.queue.next_deadline() == f.now.instant_ms + 100);
   f.advance(60);
-  f.apply_settings({.expires_ms = 90});
-  CHECK(f.queue.next_deadline() == f.now.instant_ms + 30);
+  f.apply_settings({.expires_ms = 100});
+  CHECK(f.queue.next_deadline() == f.now.instant_ms + 40);
+  f.apply_settings({.expires_ms = 50});
+  CHECK(f.queue.next_deadline() == f.now.instant_ms + 50);
   f.apply_settings({});
   CHECK(f.queue.next_deadline() == kNever);
 }
