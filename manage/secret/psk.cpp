@@ -47,6 +47,8 @@ SSL_CTX* new_psk_context() {
   SSL_CTX* const context = SSL_CTX_new(TLS_method());
   WARREN_CHECK(context != nullptr, "OpenSSL supports TLS");
   SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION);
+  // A system-wide MaxProtocol must not keep nodes apart.
+  SSL_CTX_set_max_proto_version(context, TLS1_3_VERSION);
   // OpenSSL ties a key from these callbacks to SHA-256.
   SSL_CTX_set_ciphersuites(context, "TLS_AES_128_GCM_SHA256");
   SSL_CTX_set_psk_client_callback(context, offer_psk);

@@ -94,3 +94,12 @@ def test_invalid_tls_files_prevent_the_start(cluster):
         assert node.process.wait(10) == code, f"the exit code with {path.name}"
         assert words in node.log(), node.log()
         assert not (node.directory / "data").exists(), "the data directory exists"
+
+
+def test_a_system_wide_protocol_limit_keeps_no_node_out(cluster):
+    """Nodes encrypt their connections with TLS 1.3, even if OpenSSL's configuration allows at most TLS 1.2."""
+    configuration = cluster.directory / "openssl.cnf"
+    configuration.write_text("openssl_conf = i\n[i]\nssl_conf = s\n[s]\nsystem_default = d\n[d]\nMaxProtocol = TLSv1.2\n")
+    cluster.environment["OPENSSL_CONF"] = str(configuration)
+    a, _ = cluster.form("disc", "disc")
+    assert a.running() == "ab"
