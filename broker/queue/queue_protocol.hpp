@@ -57,8 +57,8 @@ enum class PublishOrigin : std::uint8_t {
   // newer message.
   migration,
   broker,  // replayed by Warren itself; never dropped as a duplicate
-  // Moved from another queue by an operator. The message is never dropped as a duplicate, and is rejected if the queue
-  // is full (feature kGuardedMoves).
+  // Moved from another queue by an operator, or republished from a whole divergent replica. The message is never
+  // dropped as a duplicate, and is rejected if the queue is full (feature kGuardedMoves).
   moved,
 };
 

@@ -42,6 +42,15 @@ bool is_deleted_when_unused(const broker::Catalog& catalog, const broker::QueueD
   return queue.auto_delete || effective_settings(catalog, queue).expires_ms;
 }
 
+// The queue probably contains most messages of a whole replica already, because the winner or another replica has
+// supplied them. Such duplicates must wait for room, instead of pushing confirmed messages out of a full queue.
+broker::PublishOrigin origin_of(const broker::Catalog& catalog, const DivergentQueue& queue) {
+  const bool is_whole_replica =
+      queue.is_new || std::ranges::any_of(queue.epochs, [](const EpochSpan& span) { return !span.after; });
+  return is_whole_replica && catalog.has_feature(kGuardedMoves) ? broker::PublishOrigin::moved
+                                                                : broker::PublishOrigin::broker;
+}
+
 // Returns the chunk that has this message.
 std::optional<broker::ChunkKey> find_chunk(const mirror::Mirror& messages, Position position) {
   for (std::size_t number = 0; number < messages.levels() && messages.chunks() != nullptr; ++number) {
@@ -193,7 +202,7 @@ Instant DivergentReplay::publish(QueueReplay& replay, const broker::QueueDefinit
     if (!next) break;
     if (std::exchange(must_declare, false))
       commands.push_back({queue.ref, broker::Inspect{.session = self_, .channel = {}, .declared = true}});
-    next->origin = broker::PublishOrigin::broker;
+    next->origin = origin_of(catalog_, replay.held.queue);
     replay.publisher.publish(self_, queue, *std::move(next), now, commands);
   }
   return replay.publisher.unconfirmed() == 0 ? kNever : replay.publisher.oldest_sent_at() + kConfirmTimeout_ms;

@@ -4,7 +4,8 @@ import pytest
 
 from tests.support.clients import await_definition_change
 from tests.support.cluster import lose_power
-from tests.support.mirrored import await_mirrors, drained, fill, numbered, policy
+from tests.support.mirrored import await_mirrors, await_owner, drained, fill, mirrored, numbered, policy
+from tests.support.waiting import wait_for
 
 BEFORE, AFTER = numbered(20, "before"), numbered(5, "after")
 
@@ -41,3 +42,21 @@ def test_cluster_serves_after_reboots_without_an_operator(cluster, kinds, reboot
         fill(others[0], AFTER, queue)
         assert drained(a, queue) == BEFORE + AFTER, f"the messages of {queue}"
     others[0].ctl("authenticate_user", "kept", "secret")
+
+
+def test_republished_replicas_push_nothing_out_of_a_full_queue(cluster):
+    """The ram nodes fail after the disc node, so they republish their whole replicas. These duplicates wait for room
+    instead of displacing confirmed messages."""
+    a, b, c = mirrored(cluster, "disc", "ram", "ram", max_length=1000)
+    bodies = numbered(900)
+    fill(a, bodies)
+    a.lose_power()
+    await_owner(b, b, c)
+    lose_power(b, c)
+    for node in (a, b, c):
+        node.launch()
+    for node in (a, b, c):
+        await_definition_change(node.await_serving())
+    channel = a.channel()
+    wait_for(lambda: channel.ready("m") == 1000, what="the duplicates fill the queue")
+    assert drained(a)[:900] == bodies
