@@ -23,6 +23,7 @@ constexpr Instant kErrorPauseMax_ms = 30'000;
 constexpr Instant kRecountEach_ms = 200;
 constexpr Instant kLongestVisit_ms = 3000;  // if other queues wait
 constexpr Instant kGiveBackAfter_ms = 1000;
+constexpr Instant kStalledAfter_ms = 5000;
 // While the source has consumers of its own.
 constexpr std::uint64_t kSharedPrefetch = 20;
 constexpr std::string_view kFullReason =
@@ -30,6 +31,8 @@ constexpr std::string_view kFullReason =
 constexpr std::string_view kAbsentReason = "the source has no queue of this name, so there is nothing to move";
 constexpr std::string_view kRetryReason =
     "a retry queue: its messages expire at the source, or are moved when the migration finishes";
+constexpr std::string_view kStalledReason =
+    "the source queue is not delivering its messages; if it is paused, resume it with resume_queue";
 // The offset of a copied message in the stream that it came from.
 constexpr std::string_view kSourceOffset = "x-source-offset";
 constexpr std::string_view kStreamOffset = "x-stream-offset";
@@ -70,6 +73,8 @@ class MigrationLink final : public Link {
   struct Queue : MigratedQueue {
     Instant pause_ms = kShortestVisitPause_ms;
     bool has_had_expiration = false;  // in the properties of a message
+    // When to report kStalledReason, unless a message arrives first. AMQP does not show that a queue is paused.
+    Instant stalled_at = kNever;
   };
   using OnDeclared = std::function<void(const amqp::QueueDeclareOk&)>;
   enum class Stage : std::uint8_t { counting, moving, ending, closing };
@@ -181,7 +186,8 @@ class MigrationLink final : public Link {
       if (visit_->is_stream) return on_stream_counted(queue);
       queue.consumers = counts.consumer_count - (is_consuming() && counts.consumer_count != 0 ? 1 : 0);
       queue.is_counted = true;
-      queue.reason = refusal();
+      if (queue.left == 0 || queue.consumers != 0 || !relay().empty()) queue.stalled_at = kNever;
+      queue.reason = queue.stalled_at <= now() ? std::string(kStalledReason) : refusal();
       queue.waits_for_room &= queue.left + queue.held != 0;
       queue.waits_for_expiry = false;
       // The clients of the queue may all be at the source, and the destination must not delete it meanwhile.
@@ -272,6 +278,7 @@ class MigrationLink final : public Link {
 
   void subscribe() {
     visit_->stage = Stage::moving;
+    visited().stalled_at = std::min(visited().stalled_at, now() + kStalledAfter_ms);
     Address address = is_outbound() ? Address{"", visit_->name} : Address{.carries_redelivered = true};
     address.keeps_order = visit_->is_stream;
     relay().set_address(std::move(address));
@@ -299,6 +306,7 @@ class MigrationLink final : public Link {
 
   void forward(Delivered delivered) override {
     if (!visit_) return fail("the source delivered a message although no consumer is active");
+    visited().stalled_at = kNever;
     if (visit_->returns_rest) return;
     if (visit_->may_be_retry_queue && properties_of(delivered).expiration) return leave_retry_queue();
     ++visit_->received;

@@ -222,6 +222,22 @@ def test_a_migration_starts_and_ends_only_when_that_is_safe(cluster):
     assert node.rows("list_migrations") == []
 
 
+def test_a_migration_reports_a_paused_source_queue(cluster):
+    """migration_status names the likely cause while the source delivers nothing, and the messages move after resume_queue."""
+    (far,), new = operated(cluster, ("far",), host="localhost"), cluster.node("new").start()
+    bodies = fill(far, "q", 3)
+    far.ctl("pause_queue", "q")
+    new.ctl("migrate", "--from", f"http://guest:guest@localhost:{far.http_port}", "--no-wait")
+
+    def status():
+        return [(row["state"], "resume_queue" in row["reason"]) for row in new.rows("migration_status")]
+
+    wait_for(lambda: status() == [("waiting", True)], 30, "the status reports the paused queue")
+    far.ctl("resume_queue", "q")
+    assert receive(new, "q", 3) == bodies
+    wait_for(lambda: status() == [("empty", False)], what="the reason is cleared")
+
+
 def test_a_pilot_leaves_other_applications_alone(cluster):
     """One queue and then its vhost move and come back, while applications with retry queues keep working."""
     run_pilot(cluster, *operated(cluster, ("far",), host="localhost"))
