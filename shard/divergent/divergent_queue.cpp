@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/hash.hpp"
+#include "base/limits.hpp"
 #include "base/record_tags.hpp"
 #include "base/records.hpp"
 #include "broker/catalog/assignment/epoch_numbers.hpp"
@@ -111,6 +112,21 @@ bool is_whole_replica_divergent(const Divergence& found, const broker::QueueDefi
   return !will_be_compared && !is_founder(queue.owner, found, winner);
 }
 
+// Returns the name of the vhost in which to republish the divergent messages of `vhost`. If the winner has deleted it,
+// another tenant may get its name, so the messages wait for a name that an operator adds only to recover them. A queue
+// from before the split proves that the winner knew the vhost; without one, the vhost may be new on the losing side.
+std::string target_vhost(const Divergence& found, const broker::Catalog& former, const broker::VhostDefinition& vhost,
+                         const broker::Catalog& winner) {
+  if (winner.vhost(vhost.id) != nullptr) return vhost.name;
+  bool was_known = false;
+  former.for_each_queue_and_partition(
+      vhost.id, [&](const broker::QueueDefinition& queue) { was_known |= queue.ref.id <= found.last_shared_queue; });
+  if (!was_known) return vhost.name;
+  const std::string prefix = "deleted-" + std::to_string(vhost.id.value);
+  const std::string name = prefix + '-' + vhost.name;
+  return name.size() <= limits::kShortStringBytesMax ? name : prefix;
+}
+
 std::string encode_record(const DivergentQueue& queue) {
   return write_record(DivergentRecord{queue.definition.ref.id, queue.vhost, encode(queue.definition), queue.last_epoch,
                                       queue.epochs, queue.is_new});
@@ -161,9 +177,10 @@ std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former,
   // The power loss may have taken the beginning of a generation of this node, too.
   if (last > known) found.own.push_back({known, last, broker::next_epoch_offset(counters.epoch_offset, self)});
   former.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    const std::string target = target_vhost(found, former, vhost, winner);
     former.for_each_queue_and_partition(vhost.id, [&](const broker::QueueDefinition& definition) {
       if (!definition.is_stored_on(self)) return;
-      DivergentQueue queue{vhost.name, definition, last, found.own};
+      DivergentQueue queue{target, definition, last, found.own};
       const broker::QueueDefinition* there = winner.queue(definition.ref.id);
       const EpochSpan& common = found.shared.front();
       if (is_whole_replica_divergent(found, definition, there, winner, self)) {

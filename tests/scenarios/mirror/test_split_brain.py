@@ -128,3 +128,42 @@ def test_restarted_ram_node_declares_a_deleted_queue_with_its_arguments(cluster)
     (arguments,) = (row["arguments"] for row in disc.rows("list_queues", "name", "arguments") if row["name"] == "m limited")
     assert "x-note" in str(arguments), "the arguments"
     disc.declare(**declaration)
+
+
+def test_messages_of_a_deleted_vhost_do_not_reach_a_new_vhost_of_its_name(cluster):
+    """The loser's messages for a vhost that the winner has deleted wait for a vhost of another name, also after a restart.
+    Those of a vhost that only the loser has added wait for that vhost."""
+    a, b = pair(cluster)
+
+    def add_vhost(node, vhost):
+        node.ctl("add_vhost", vhost)
+        node.ctl("set_permissions", "-p", vhost, "guest", ".*", ".*", ".*")
+
+    def publish(node, vhost, queue, body):
+        channel = confirming(node.connect(vhost=vhost).channel())
+        channel.call("queue.declare", queue=queue, durable=True)
+        channel.publish_confirmed(queue, body, **PERSISTENT)
+
+    def await_contents(vhost, *counts):
+        wait_for(lambda: a.queues("-p", vhost, columns=("name", "messages")) == list(counts), what=f"{vhost} has {counts}")
+
+    def awaited_vhosts():
+        return {problem["vhost"] for problem in find(a, "divergent_messages")}
+
+    add_vhost(a, "shop")
+    publish(b, "shop", "old", b"before")
+    with split_won_by(a, b):
+        publish(b, "shop", "old", b"during")
+        publish(b, "shop", "new", b"during")
+        add_vhost(b, "added")
+        publish(b, "added", "new", b"during")
+        a.ctl("delete_vhost", "shop", exit_code=75)  # the other node has not applied it
+        add_vhost(a, "shop")
+        publish(a, "shop", "old", b"of the new tenant")
+    cluster.await_running(a, b.restart())
+    wait_for(lambda: awaited_vhosts() == {"added", "deleted-2-shop"}, what="doctor names the vhosts to add")
+    for vhost in awaited_vhosts():
+        a.ctl("add_vhost", vhost)
+    await_contents("deleted-2-shop", ("new", 1), ("old", 2))
+    await_contents("added", ("new", 1))
+    await_contents("shop", ("old", 1))

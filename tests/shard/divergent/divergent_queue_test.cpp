@@ -193,4 +193,17 @@ TEST_CASE_FIXTURE(ForkFixture, "messages of a generation whose beginning a power
   CHECK(follow_peer(lost.queue(queue)->ref.epoch).at(0).is_divergent(next_in(lost)));
 }
 
+TEST_CASE_FIXTURE(ForkFixture, "the messages of a vhost that the winner has deleted do not go to its successor") {
+  catalog.start_generation({kLocalNode, 77});
+  declare_queue("later");
+  peer.start_generation({kPeerNode, 88});
+  CHECK(follow_peer().at(0).vhost == "/");
+  REQUIRE(peer.apply(broker::DeleteVhost{"/"}).ok());
+  REQUIRE(peer.apply(broker::AddVhost{"/"}).ok());
+  const std::vector<DivergentQueue> found = follow_peer();
+  REQUIRE(found.size() == 2);
+  for (const DivergentQueue& one : found)
+    CHECK(one.vhost == "deleted-" + std::to_string(catalog.find_vhost("/")->id.value) + "-/");
+}
+
 }  // namespace warren::divergent_queue_test
