@@ -225,6 +225,11 @@ NodeId MembershipOperations::node_to_remove(const MembershipView& view) const {
 
 // The catalog does not show which queues are empty, so the node is asked only if the answer matters.
 void MembershipOperations::check_loss(const MembershipView& view, MembershipEffects& effects) {
+  if (!change_->accepts_loss && !change_->cluster.empty() && view.has_last_config_values())
+    return fail({would_lose, fmt::format("this would erase the configuration values in the service registry of node "
+                                         "{}. Save them with export_configs, and use --accept-loss to confirm the loss",
+                                         self_.name)},
+                effects);
   const NodeId node = node_to_remove(view);
   if (change_->accepts_loss || !loss_by_removal(view.catalog(), node)) return proceed(view, effects);
   change_->step = Step::counting;

@@ -40,7 +40,7 @@ bool MembershipView::is_only_disc_node() const {
 bool MembershipView::is_unused_founder() const {
   if (!self_.is_provisional || catalog_.counters().node != self_.self) return false;
   if (is_untouched_) return true;
-  if (catalog_.queue_count() != 0) return false;
+  if (catalog_.queue_count() != 0 || has_last_config_values()) return false;
   std::size_t users = 0;
   std::size_t vhosts = 0;
   bool has_more = catalog_.binding_count() != 0;

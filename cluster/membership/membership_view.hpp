@@ -15,10 +15,14 @@ namespace warren::cluster {
 class MembershipView {
  public:
   // `is_untouched`: this process founded its cluster, and no client or operator has used it, so all of its definitions
-  // come from its configuration.
+  // come from its configuration. `has_config_values`: the service registry stores configuration values.
   MembershipView(const NodeIdentity& self, const broker::Catalog& catalog, const Controller& controller,
-                 bool is_untouched = false)
-      : self_(self), catalog_(catalog), controller_(controller), is_untouched_(is_untouched) {}
+                 bool is_untouched = false, bool has_config_values = false)
+      : self_(self),
+        catalog_(catalog),
+        controller_(controller),
+        is_untouched_(is_untouched),
+        has_config_values_(has_config_values) {}
 
   const NodeIdentity& self() const { return self_; }
   const broker::Catalog& catalog() const { return catalog_; }
@@ -34,9 +38,11 @@ class MembershipView {
   // would fail.
   bool is_joining() const { return !self_.bootstraps && catalog_.node(self_.self) == nullptr; }
   bool is_only_disc_node() const;
+  // Whether the service registry stores configuration values that no other node has.
+  bool has_last_config_values() const { return has_config_values_ && !is_clustered(); }
   // Whether this node can abandon its cluster for another without losing anything: it founded the cluster
-  // provisionally, no other node has ever joined, and it is untouched or has no definitions beyond one user and one
-  // vhost.
+  // provisionally, no other node has ever joined, and it is untouched or has no configuration values and no
+  // definitions beyond one user and one vhost.
   bool is_unused_founder() const;
   // Whether this node's member list can be trusted: the node is running, knows a leader and reaches a majority.
   bool is_up_to_date() const;
@@ -61,6 +67,7 @@ class MembershipView {
   const broker::Catalog& catalog_;
   const Controller& controller_;
   bool is_untouched_;
+  bool has_config_values_;
 };
 
 }  // namespace warren::cluster

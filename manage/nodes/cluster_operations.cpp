@@ -107,7 +107,7 @@ RequestStep reset_node(const JsonMap& arguments, const AdminContext&) {
 }
 
 // Without this option, the node rejects operations that would destroy the only replica of any messages.
-constexpr Option kAcceptLoss{.name = "accept_loss", .meaning = "destroy messages that exist only on that node"};
+constexpr Option kAcceptLoss{.name = "accept_loss", .meaning = "destroy data that exists only on that node"};
 // warrenctl uses this itself, if the node is not running.
 constexpr Option kDataDirectory{.name = "data_dir",
                                 .value = "directory",

@@ -96,6 +96,11 @@ const shard::Shard& NodeAdmin::shard() const { return threads_.front()->shard();
 
 const broker::Catalog& NodeAdmin::catalog() const { return shard().catalog(); }
 
+cluster::MembershipView NodeAdmin::view() const {
+  return {identity_, catalog(), *shard().controller(), identity_.is_provisional && process_.is_untouched(),
+          !node_registry().store().values().all().empty()};
+}
+
 manage::NodeCondition NodeAdmin::condition() const {
   const cluster::MembershipView cluster = view();
   return {cluster.waits_for(), cluster.no_majority(), cluster.unreachable_peers(), shard().blocking_alarms(),

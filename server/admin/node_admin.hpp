@@ -146,9 +146,7 @@ class NodeAdmin {
   void collect_status(std::function<void(manage::ProcessStatus)> done);
 
   const shard::Shard& shard() const;
-  cluster::MembershipView view() const {
-    return {identity_, catalog(), *shard().controller(), identity_.is_provisional && process_.is_untouched()};
-  }
+  cluster::MembershipView view() const;
   // Stores a pending request, and returns the number by which reply() finds it.
   std::uint64_t hold(Requester from);
   void reply(std::uint64_t request, manage::NodeReply reply);

@@ -208,3 +208,16 @@ def test_a_node_without_the_registry_says_so(cluster):
     wait_for(lambda: find(b, "registry_on_some_nodes"), what="the advice")
     follow(a, "registry_on_some_nodes", by_hand=lambda: configure(b, f"registry.tcp.port = {free_port(1000)}"))
     assert b.ctl("get_config", "app") == "x"
+
+
+def test_joining_a_cluster_asks_before_it_erases_values(cluster):
+    """join_cluster requires --accept-loss on a node that has the only copy of configuration values."""
+    node, other = with_registry(cluster).node, cluster.node("other").start()
+    node.ctl("set_config", "app", "kept")
+    address = f"localhost:{other.cluster_port}"
+    node.ctl("join_cluster", address, exit_code=69, output="configuration values")
+    node.restart().ctl("stop_app")
+    node.ctl("join_cluster", address, exit_code=69, output="configuration values")
+    node.ctl("start_app")
+    assert piped(node, "get_config", "app") == b"kept"
+    node.ctl("join_cluster", "--accept-loss", address)

@@ -11,6 +11,7 @@ import pytest
 from tests.support.clients import await_definition_change, confirming
 from tests.support.doctor import find
 from tests.support.paths import BUILD
+from tests.support.ports import free_port
 from tests.support.waiting import wait_for
 
 WAITING = "This node is waiting for: "
@@ -256,6 +257,22 @@ def test_founder_with_imported_definitions_gives_way_only_while_untouched(cluste
         assert a.channel().drain("imported") == [b"kept"], "the messages"
     else:
         cluster.await_running(a, b, c)
+
+
+def test_founder_with_configuration_values_does_not_give_way(cluster):
+    """The first seed loses its disk and founds a second cluster; it keeps the values that its registry has accepted."""
+    a, b, c = nodes = seed_nodes(cluster, "abc")
+    cluster.await_running(*[node.await_serving() for node in [node.launch() for node in nodes]])
+    with open(cluster.directory / "listed.conf", "a") as config:
+        print(f"registry.tcp.port = {free_port(1000)}", file=config)
+    kill_and_remove_data(a)
+    for node in (b, c):
+        node.freeze()
+    a.start().ctl("set_config", "app", "kept")
+    for node in (b, c):
+        node.thaw()
+    wait_for(lambda: "is not in the cluster of seed node" in a.log(), what="the node reports the other cluster")
+    a.ctl("get_config", "app", output="kept")
 
 
 def test_join_reaches_only_the_named_node(cluster):
