@@ -380,11 +380,13 @@ void NodeAdmin::apply_effects(cluster::MembershipEffects effects) {
   }
   if (!effects.removed_by.empty()) {
     const std::string directory = absolute_data_dir(settings_);
+    // A node that has applied its own removal has deleted its queues.
+    const bool has_queues = catalog().node(identity_.self) != nullptr;
     process_.stop_with_error(fmt::format(
         "node {} was removed from its cluster, according to node {}. To rejoin as a new node, move its "
-        "data directory {} elsewhere and start the node. If it held the only replica of a queue, the messages are "
-        "still in that directory",
-        identity_.name, effects.removed_by, directory));
+        "data directory {} elsewhere and start the node{}",
+        identity_.name, effects.removed_by, directory,
+        has_queues ? ". If it held the only replica of a queue, the messages are still in that directory" : ""));
   }
   if (effects.has_left)
     log({fmt::format("controller: node {} has left its cluster, but the command that removed it did not complete; run "

@@ -57,6 +57,13 @@ TextOrError addresses(const Invocation& invocation) {
   return text;
 }
 
+// Returns the part of a backup's description that names the queues omitted by --skip-unavailable, or an empty string.
+std::string_view skipped_queues(std::string_view contents) {
+  contents = contents.substr(0, contents.find("\nvhost\tname\t"));
+  const std::size_t start = contents.find("\nThe messages of the following queues were skipped:");
+  return start == contents.npos ? std::string_view() : contents.substr(start);
+}
+
 TextOrError restore(const Invocation& invocation) {
   const std::string directory(text_of(invocation.arguments, "directory"));
   const std::string data_dir(text_of(invocation.arguments, "data_directory"));
@@ -69,8 +76,8 @@ TextOrError restore(const Invocation& invocation) {
     return fmt::format("The single-node backup was restored to {}. Start the node under its original name.", data_dir);
   return fmt::format(
       "The backup was restored to {}. Start one node on that directory, under any name: it forms a new cluster with "
-      "all queues. Then join the other nodes to it.",
-      data_dir);
+      "all queues. Then join the other nodes to it.{}",
+      data_dir, skipped_queues(backup->contents));
 }
 
 TextOrError completion(const Invocation& invocation) {

@@ -1,5 +1,6 @@
 """One backup of a whole cluster, and its restoration into clusters of other sizes."""
 
+import json
 import time
 
 from tests.support import partitioned
@@ -126,6 +127,22 @@ def test_a_backup_names_the_queues_that_it_would_lack(cluster):
     partial = cluster.directory / "partial"
     text = a.ctl("backup", "--skip-unavailable", partial, output="Queues: 1. Messages: 7.\nThe messages of the following")
     assert "queue 'plain'" in text and "queue 'plain'" in a.ctl("restore", partial)
+    a.ctl("restore", partial, cluster.directory / "restored", output="queue 'plain'")
     a.ctl("restore_queue", partial, "plain", "--dry-run", exit_code=65, output="contains no complete replica")
     b.ctl("delete_queue", "plain")
     b.ctl("backup", backup, output="Queues: 1. Messages: 7.")
+
+
+def test_a_restore_reports_skipped_queues_that_the_backup_does_not_name(cluster):
+    """A backup names at most 1,000 skipped queues. The restore of another one fails too."""
+    a, _, c = cluster.form("disc", "disc", "disc")
+    backup, file = cluster.directory / "backup", cluster.directory / "definitions.json"
+    queue = {"vhost": "/", "durable": True, "auto_delete": False, "arguments": {}}
+    file.write_text(json.dumps({"queues": [{"name": f"q{number:04}", **queue} for number in range(3300)]}))
+    c.ctl("import_definitions", file)
+    c.declare(queue="skipped", durable=True)
+    a.declare(queue="saved", durable=True)
+    c.stop()
+    assert "'skipped'" not in a.ctl("backup", "--skip-unavailable", backup, output="\n  and ")
+    a.ctl("restore_queue", backup, "skipped", "--dry-run", exit_code=65, output="contains no complete replica")
+    a.ctl("restore_queue", backup, "saved", "--dry-run")

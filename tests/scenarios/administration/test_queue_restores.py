@@ -8,6 +8,7 @@ from tests.support import partitioned
 from tests.support.backlogs import PAGED
 from tests.support.clients import PERSISTENT, confirming
 from tests.support.mirrored import drained, fill, numbered
+from tests.support.waiting import wait_for
 
 
 def digests(directory):
@@ -61,6 +62,18 @@ def test_a_queue_returns_from_the_directory_of_a_forgotten_node(cluster, kind):
     assert digests(c.directory / "data") == before
     b.stop()
     a.ctl("restore_queue", b.directory / "data", "m", "--dry-run", exit_code=65, output="contains no complete replica")
+
+
+def test_the_directory_of_a_node_that_was_removed_while_running_is_refused(cluster):
+    """The node has deleted its queues, so a restore from its directory fails instead of restoring nothing."""
+    a, _, c = cluster.form("disc", "disc", "disc")
+    c.declare(queue="m", durable=True)
+    fill(c, numbered(5))
+    c.ctl("stop_app")
+    a.ctl("forget_cluster_node", "--accept-loss", c.name)
+    wait_for(lambda: c.name not in c.status()["disk_nodes"], what="c has applied its removal")
+    c.stop()
+    a.ctl("restore_vhost", c.directory / "data", "/", exit_code=65, output="was running when it was removed")
 
 
 def test_a_vhost_is_restored_under_another_name(cluster):

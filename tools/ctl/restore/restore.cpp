@@ -92,6 +92,12 @@ RestoreRun::Failure RestoreRun::make_plan() {
   const std::optional<JsonMap> definitions = saved_.definitions(saved_vhost_);
   if (!definitions && !saved_.damage().empty())
     return restore_error(fmt::format("{} is damaged: {}", directory, saved_.damage().front()));
+  const SavedIdentity& node = saved_.identity();
+  if (node.id && node.is_disc && saved_.damage().empty() && saved_.catalog().node(node.id) == nullptr)
+    return restore_error(
+        fmt::format("{} contains no messages: node {} was running when it was removed from its cluster, and deleted "
+                    "its queues. Restore from a backup instead",
+                    directory, node.name));
   if (!definitions) return restore_error(fmt::format("{} contains no vhost '{}'", directory, saved_vhost_));
   std::optional<RestoredQueue> only;
   const std::string queue(text_of(arguments_, "queue"));

@@ -181,6 +181,12 @@ bool SavedData::is_incomplete(const std::string& vhost, std::string_view queue) 
   named.name = printable_text(queue);
   if (state_->contents.contains("  " + named.text())) return true;  // see shard::Obstacles::text()
   const NodeId node = state_->identity.id;
+  // A backup names only the first few skipped queues, but has a row for every other queue; see shard::queue_table().
+  const auto has_line = [this](const std::string& prefix) {
+    const auto line = state_->contents.lower_bound(prefix);
+    return line != state_->contents.end() && line->starts_with(prefix);
+  };
+  if (!node && has_line("  and ") && !has_line(fmt::format("{}\t{}\t", vhost, queue))) return true;
   return node && std::ranges::any_of(state_->parts_of(vhost, queue), [&](QueueId id) {
            const broker::QueueDefinition* part = state_->catalog->queue(id);
            // A node that shuts down cleanly loses its role, but keeps its replica together with a replica version.
