@@ -31,12 +31,14 @@ RequestStep add_vhost(const JsonMap& arguments, const AdminContext& context) {
   const std::string name = text_in(arguments, "name");
   if (name.empty() || name.size() > warren::limits::kShortStringBytesMax)
     return refuse("a virtual host name must be 1 to 255 bytes long", kDataError, "bad_argument");
-  const broker::VhostMetadata metadata = change_metadata({}, arguments);
+  const broker::VhostDefinition* existing = context.catalog.find_vhost(name);
+  const broker::VhostMetadata before = existing == nullptr ? broker::VhostMetadata{} : existing->metadata;
+  const broker::VhostMetadata metadata = change_metadata(before, arguments);
   if (const auto error = broker::check_vhost_metadata(metadata)) return AdminResult(admin_error(*error));
   ImportDefinitions import{{{ImportStage::vhosts, {}, broker::AddVhost{name}}}};
-  if (metadata != broker::VhostMetadata{})
+  if (metadata != before)
     import.commands.push_back({ImportStage::settings, {}, broker::SetVhostMetadata { name, metadata }});
-  if (context.catalog.find_vhost(name) == nullptr)
+  if (existing == nullptr)
     for (broker::Command& command : context.rules.new_vhosts.commands_for(name))
       import.commands.push_back({ImportStage::settings, {}, std::move(command)});
   return import.commands.size() == 1 ? propose(broker::AddVhost{name}) : NodeCommandStep{std::move(import)};

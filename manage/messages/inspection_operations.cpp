@@ -139,6 +139,11 @@ std::optional<AdminError> complete_job(ShardQuery& query, const JsonMap& argumen
   const broker::QueueDefinition* destination = context.catalog.find_queue(vhost_id_in(arguments, context), name);
   if (destination == nullptr) return missing_object("queue", name, arguments);
   if (destination->ref.id == query.queue) return invalid_argument("the destination must be another queue");
+  const auto policy = context.catalog.policy_of(destination->ref.id);
+  const broker::QueueSettings settings = broker::settings_of(*destination, policy ? &policy->settings : nullptr);
+  if (settings.message_ttl_ms == 0 && !settings.dead_letter)
+    return invalid_argument(fmt::format(
+        "queue '{}' has a message TTL of 0, so it would discard the messages that it cannot deliver at once", name));
   job.destination = destination->ref.id;
   return std::nullopt;
 }

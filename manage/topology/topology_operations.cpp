@@ -75,6 +75,21 @@ bool exchange_exists(const JsonMap& path, const broker::Catalog& catalog) {
   return catalog.find_exchange(vhost_in_path(path, catalog), text_of(path, "exchange")) != nullptr;
 }
 
+// `counts`: the rows of QueryKind::exchange_counts for a delayed exchange.
+RequestStep delete_if_nothing_waits(const Rows& counts, const JsonMap& arguments, const AdminContext&) {
+  const std::string_view name = text_of(arguments, "exchange");
+  const std::string exchange = fmt::format("exchange '{}' in vhost '{}'", name, vhost_in(arguments));
+  for (const Row& row : counts) {
+    const std::optional<std::int64_t> waiting = integer_of(row.cells, "messages_delayed");
+    if (!waiting) continue;
+    if (*waiting == 0) return run_deletion(amqp::ExchangeDelete{.exchange = name, .if_unused = true}, name, arguments);
+    return refuse(fmt::format("{} in use: it holds delayed messages ({})", exchange, *waiting), kUnavailable,
+                  "precondition_failed");
+  }
+  return refuse(fmt::format("{} may hold delayed messages, but its leader is unavailable", exchange), kTemporary,
+                "node_down");
+}
+
 RequestStep delete_exchange(const JsonMap& arguments, const AdminContext& context) {
   if (names_default_exchange(arguments)) return refuse_default_exchange();
   const broker::VhostDefinition* vhost = context.catalog.find_vhost(vhost_in(arguments));
@@ -82,8 +97,16 @@ RequestStep delete_exchange(const JsonMap& arguments, const AdminContext& contex
   // The protocol has no error for an unknown exchange.
   if (vhost == nullptr || context.catalog.find_exchange(vhost->id, name) == nullptr)
     return AdminResult(AdminError{"No such exchange was found", kUnavailable, "not_found", {}});
-  return run_deletion(amqp::ExchangeDelete{.exchange = name, .if_unused = flag_of(arguments, "if_unused")}, name,
-                      arguments);
+  const bool if_unused = flag_of(arguments, "if_unused");
+  if (!if_unused || context.catalog.find_delayed_queue(vhost->id, name) == nullptr)
+    return run_deletion(amqp::ExchangeDelete{.exchange = name, .if_unused = if_unused}, name, arguments);
+  if (auto error =
+          check_permission(arguments, context, access::Permission::configure, access::Resource::exchange, name))
+    return AdminResult(*std::move(error));
+  return ShardQueryStep{
+      .query = {.kind = QueryKind::exchange_counts, .vhost = vhost->name, .columns = {}, .name = std::string(name)},
+      .next_step = delete_if_nothing_waits,
+      .arguments = arguments};
 }
 
 RequestStep declare_queue(const JsonMap& arguments, const AdminContext& context) {
@@ -166,11 +189,17 @@ const broker::Binding* find_binding(const JsonMap& arguments, const AdminContext
   const std::string_view wanted = text_of(arguments, "properties_key");
   const std::string key =
       wanted.empty() ? properties_key(text_of(arguments, "routing_key"), table) : std::string(wanted);
-  for (const broker::Binding& binding : to_queue ? context.catalog.bindings_of(queue->ref.id) : exchange->incoming)
-    if (binding.source->definition.name == text_of(arguments, "source") &&
-        is_same_key(properties_key(binding.definition.routing_key, binding.definition.arguments), key))
-      return &binding;
-  return nullptr;
+  // The key depends on the width of an integer, which JSON cannot express.
+  const broker::Binding* equivalent = nullptr;
+  for (const broker::Binding& binding : to_queue ? context.catalog.bindings_of(queue->ref.id) : exchange->incoming) {
+    if (binding.source->definition.name != text_of(arguments, "source")) continue;
+    const broker::BindingDefinition& definition = binding.definition;
+    if (is_same_key(properties_key(definition.routing_key, definition.arguments), key)) return &binding;
+    if (wanted.empty() && definition.routing_key == text_of(arguments, "routing_key") &&
+        amqp::is_equivalent(definition.arguments, table))
+      equivalent = &binding;
+  }
+  return equivalent;
 }
 
 RequestStep delete_binding(const JsonMap& arguments, const AdminContext& context) {
@@ -204,7 +233,6 @@ constexpr Option kArguments{.name = "arguments",
                             .value = "json",
                             .meaning = "an object such as {\"x-max-length\":10}",
                             .type = ValueType::object};
-constexpr Option kIfUnused{.name = "if_unused", .meaning = "only if nothing uses it"};
 constexpr Option kToQueue{.name = "queue", .value = "queue", .meaning = "the destination queue"};
 constexpr Option kToExchange{
     .name = "exchange", .value = "exchange", .meaning = "the destination exchange, instead of a queue"};
@@ -231,7 +259,7 @@ const Operation kTopologyOperations[] = {
     {.name = "delete_exchange",
      .meaning = "Deletes an exchange and its bindings",
      .arguments = {{"exchange"}},
-     .options = {kIfUnused},
+     .options = {{.name = "if_unused", .meaning = "only if it has no bindings and holds no delayed messages"}},
      .takes_vhost = true,
      .banner = "Deleting exchange '{exchange}' in vhost '{vhost}' ...",
      .run = delete_exchange,

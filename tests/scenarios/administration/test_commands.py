@@ -139,3 +139,27 @@ def test_consumer_timeout_is_set_by_eval_or_by_the_consumer(cluster):
     patient.expect_refusal("basic.consume", 406, queue="slow", arguments={"x-consumer-timeout": -1})
     a.ctl("eval", "application:unset_env(rabbit, consumer_timeout).")
     assert a.ctl("eval", "application:get_env(rabbit, consumer_timeout).").strip() == "undefined"
+
+
+def test_add_vhost_keeps_the_other_metadata_of_an_existing_vhost(cluster):
+    """Repeating add_vhost with an option changes only that option."""
+    (node,) = cluster.standalone("a")
+    node.ctl("add_vhost", "v", "--default-queue-type", "quorum")
+    node.ctl("enable_vhost_protection_from_deletion", "v")
+    node.ctl("add_vhost", "v", "--description", "text")
+    assert node.ctl_code("delete_vhost", "v") != 0, "the vhost is still protected"
+    rows = node.rows("list_vhosts", "name", "description", "default_queue_type")
+    assert {"name": "v", "description": "text", "default_queue_type": "quorum"} in rows
+
+
+def test_delete_binding_finds_an_integer_argument_of_any_width(cluster):
+    """A client sends a small integer in 32 bits or fewer, whereas JSON has only one type of integer."""
+    (node,) = cluster.standalone("a")
+    channel = node.channel()
+    channel.queue(queue="q", durable=True)
+    channel.call("queue.bind", queue="q", exchange="amq.headers", arguments={"size": 5})
+    words = ("delete_binding", "amq.headers", "--queue", "q", "--arguments")
+    node.ctl(*words, '{"size": 6}', exit_code=69, output="No such binding")
+    node.ctl(*words, '{"size": 5}', "--routing-key", "other", exit_code=69, output="No such binding")
+    node.ctl(*words, '{"size": 5}')
+    assert "amq.headers" not in node.ctl("list_bindings")

@@ -72,3 +72,32 @@ def test_conditions_of_a_deletion_are_never_ignored(cluster):
     assert a.channel().ready("m") == len(BODIES), "the messages"
     b.stop()
     a.ctl("delete_queue", "m", "--if-empty", exit_code=69, output="is down or inaccessible")
+
+
+def test_move_refuses_a_destination_that_expires_messages_at_once(cluster):
+    """A queue with a TTL of 0 is a valid destination only if it dead-letters its messages."""
+    (node,) = cluster.standalone("a")
+    for queue in ("m", "dead"):
+        node.declare(queue=queue, durable=True)
+    node.declare(queue="instant", durable=True, arguments={"x-message-ttl": 0})
+    fill(node, BODIES)
+    node.ctl("move_messages", "m", "instant", exit_code=65, output="TTL of 0")
+    node.ctl("set_policy", "dead", "^instant$", '{"dead-letter-exchange": "", "dead-letter-routing-key": "dead"}')
+    node.ctl("move_messages", "m", "instant", output="100 messages moved")
+    wait_for(lambda: node.channel().ready("dead") == len(BODIES), what="the dead letters arrive")
+
+
+def test_a_delayed_exchange_with_messages_is_in_use(cluster):
+    """delete_exchange --if-unused keeps an unbound delayed exchange unless it is known to be empty."""
+    a, b, _ = operated(cluster, "abc")
+    channel = confirming(b.channel())
+    arguments = {"x-delayed-type": "fanout", "x-quorum-initial-group-size": 1}
+    channel.exchange("x-delayed-message", exchange="later", durable=True, arguments=arguments)
+    channel.publish_confirmed("", b"waits", "later", headers={"x-delay": 3_600_000})
+    a.ctl("delete_exchange", "later", "--if-unused", exit_code=69, output="holds delayed messages (1)")
+    Api(a).send("DELETE", "exchanges/%2F/later?if-unused=true", status=400)
+    b.stop()
+    a.ctl("delete_exchange", "later", "--if-unused", exit_code=75, output="may hold delayed messages")
+    b.start()
+    wait_for(lambda: a.ctl_code("purge_delayed", "later") == 0, what="the exchange is purged")
+    a.ctl("delete_exchange", "later", "--if-unused")
