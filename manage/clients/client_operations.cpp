@@ -111,11 +111,15 @@ RequestStep close_connection(const JsonMap& arguments, const AdminContext& conte
 
 RequestStep report_closed(const Rows& rows, const JsonMap&, const AdminContext& context) {
   std::string text = fmt::format("Closed {} connections", rows.size());
+  bool is_incomplete = false;
   for (const MemberStatus& member : context.cluster_status().members) {
     const broker::NodeDefinition* node = context.catalog.find_node(member.name);
-    if (!member.is_reachable && node != nullptr && (node->running || node->may_return))
-      text += fmt::format("\nNode {} did not respond and may still have open connections", member.name);
+    if (member.is_reachable || node == nullptr || (!node->running && !node->may_return)) continue;
+    text += fmt::format("\nNode {} did not respond and may still have open connections", member.name);
+    // As in RabbitMQ, a crashed node is no reason to fail.
+    is_incomplete |= !context.catalog.peer(node->id).seems_gone;
   }
+  if (is_incomplete) return refuse(std::move(text), kTemporary, "node_down");
   return AdminResult(JsonValue(text));
 }
 

@@ -35,8 +35,13 @@ constexpr ResponderForm kResponderForms[] = {{respond_list, BodyForm::paged_list
 
 // Their rows declare no result because warrenctl does not print it as it is, but the API returns it.
 constexpr std::string_view kUndeclaredResults[] = {"import_configs"};
+// They return a value only if the change may have to wait for a node that is down.
+constexpr std::string_view kPendingResults[] = {"add_member", "delete_member", "add_replica", "delete_replica",
+                                                "convert_queue"};
 
 std::vector<JsonValue> example_results(const Operation& operation) {
+  if (std::ranges::count(kPendingResults, operation.name) != 0)
+    return {JsonValue(), JsonValue(JsonMap{{"pending", true}})};
   if (std::ranges::count(kUndeclaredResults, operation.name) != 0) return {JsonValue(JsonMap{})};
   if (operation.shape == ResultShape::nothing) return {JsonValue()};
   if (operation.shape == ResultShape::text) return {JsonValue("text")};

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "broker/catalog/assignment/partitions.hpp"
 #include "manage/core/catalog_scan.hpp"
 #include "manage/core/columns.hpp"
 #include "manage/core/operation_table.hpp"
@@ -30,9 +31,22 @@ Result<MemberChange, AdminError> member_change_in(const JsonMap& arguments, cons
 
 // ---- one queue ----
 
-RequestStep first_change_error(const MemberChangeResults& results) {
-  if (!results.first_error.empty()) return refuse(results.first_error, kUnavailable, "refused");
-  return AdminResult(JsonValue());
+// Whether a member is joining or leaving while a node with a replica is down, so that the change may wait for it.
+bool is_held_up(const broker::Catalog& catalog, const QueueDefinition& queue) {
+  if (!queue.has_members() || (queue.group->joining.empty() && queue.group->leaving.empty())) return false;
+  return !std::ranges::all_of(nodes_with_replica(queue), [&](NodeId node) { return catalog.node_reachable(node); });
+}
+
+// The result of a committed change to the queue that the arguments name: no value, or {"pending": true}.
+RequestStep change_result(const JsonMap& arguments, const AdminContext& context) {
+  bool is_pending = false;
+  const QueueDefinition* queue = queue_in(arguments, context);
+  const auto check = [&](const QueueDefinition& one) { is_pending |= is_held_up(context.catalog, one); };
+  if (queue != nullptr && arguments.contains("partition"))
+    check(*queue);
+  else if (queue != nullptr)
+    broker::for_each_partition(context.catalog, *queue, check);
+  return AdminResult(is_pending ? JsonValue(JsonMap{{"pending", true}}) : JsonValue());
 }
 
 template <QueueType kType, bool kIsMember>
@@ -47,7 +61,11 @@ RequestStep set_member(const JsonMap& arguments, const AdminContext& context) {
     if (auto error = check_member_change(context.catalog, *context.catalog.queue(id), *change))
       return AdminResult(*std::move(error));
   if (!change->node) return AdminResult(JsonValue());
-  return change_members(*std::move(queues), *change, context, first_change_error);
+  return change_members(
+      *std::move(queues), *change, context, [arguments](const MemberChangeResults& results) -> RequestStep {
+        if (!results.first_error.empty()) return refuse(results.first_error, kUnavailable, "refused");
+        return LaterStep{[arguments](const AdminContext& now) { return change_result(arguments, now); }};
+      });
 }
 
 RequestStep convert_queue(const JsonMap& arguments, const AdminContext& context) {
@@ -58,7 +76,12 @@ RequestStep convert_queue(const JsonMap& arguments, const AdminContext& context)
   if (queue == nullptr)
     return refuse(fmt::format("no queue '{}' in vhost '{}'", text_of(arguments, "queue"), vhost_in(arguments)),
                   kUnavailable, "not_found");
-  return propose(broker::ConvertQueue{queue->ref.id, type == "quorum" ? QueueType::quorum : QueueType::classic});
+  const broker::ConvertQueue command{queue->ref.id, type == "quorum" ? QueueType::quorum : QueueType::classic};
+  return NodeCommandStep{.command = ChangeCatalog{command},
+                         .resume = [arguments](AdminResult result, const AdminContext& now) -> RequestStep {
+                           if (!result) return result;
+                           return change_result(arguments, now);
+                         }};
 }
 
 // A stream has no processes to restart, so only its owner changes.
@@ -114,8 +137,12 @@ RequestStep set_member_of_all(const JsonMap& arguments, const AdminContext& cont
 
 // ---- responses ----
 
+HttpResponse respond_done_or_pending(const ApiRequest& request, const AdminResult& result) {
+  return result && !result->is_null() ? HttpResponse{202} : respond_done(request, result);
+}
+
 HttpResponse respond_member_change(const ApiRequest& request, const AdminResult& result) {
-  if (result || result.error().code != kUnavailable) return respond_done(request, result);
+  if (result || result.error().code != kUnavailable) return respond_done_or_pending(request, result);
   const AdminError& error = result.error();
   if (error.kind == "not_found" && request.route->method == "DELETE") return not_found();
   return error_response(503, "service_unavailable", error.kind == "refused" ? error.message : error.kind);
@@ -178,7 +205,7 @@ const Operation kMemberOperations[] = {
      .takes_vhost = true,
      .banner = "Converting queue '{queue}' in vhost '{vhost}' to a {type} queue ...",
      .run = convert_queue,
-     .routes = {{"POST", "/api/queues/{vhost}/{queue}/convert"}}},
+     .routes = {{"POST", "/api/queues/{vhost}/{queue}/convert", respond_done_or_pending}}},
     {.name = "add_replica",
      .meaning = "Adds a stream replica on a node, and waits until it is in sync",
      .arguments = {{"queue"}, kMemberNode},

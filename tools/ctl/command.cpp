@@ -69,6 +69,19 @@ bool is_already_gone(std::string_view command, const AdminError& failure) {
          (failure.kind == "no_such_user" || failure.kind == "no_such_vhost");
 }
 
+// The exit code for a result that the node has returned without an error.
+int exit_code_of(const manage::Operation& operation, const JsonValue& result) {
+  if (operation.shape == ResultShape::report && result.is_object())
+    return flag_of(result.get_object(), "failed") ? manage::kUnavailable : manage::kOk;
+  const JsonList* rows = result.if_array();
+  if (rows == nullptr || rows->empty()) return manage::kOk;
+  if (operation.name == "check_definitions") return manage::kDataError;
+  const auto is_pending = [](const JsonValue& row) {
+    return text_of(row.as_object(), "result").starts_with("pending");
+  };
+  return operation.name == "shrink" && std::ranges::any_of(*rows, is_pending) ? manage::kTemporary : manage::kOk;
+}
+
 }  // namespace
 
 CommandRun::CommandRun(const Invocation& invocation, NodeClient& client, const ToolEnvironment& environment)
@@ -147,8 +160,7 @@ int CommandRun::request_and_print(JsonMap arguments) {
   print_warnings(**answer);
   if (is("doctor") && (*answer)->is_object()) add_target((*answer)->get_object(), invocation_.common);
   print(**answer);
-  const JsonMap* report = invocation_.operation->shape == ResultShape::report ? (*answer)->if_object() : nullptr;
-  return report != nullptr && flag_of(*report, "failed") ? manage::kUnavailable : manage::kOk;
+  return exit_code_of(*invocation_.operation, **answer);
 }
 
 void CommandRun::accept_incomplete(manage::AdminResult& result) {

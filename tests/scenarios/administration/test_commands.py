@@ -32,7 +32,7 @@ def test_a_node_that_is_down_is_named_while_it_may_run(cluster):
     wait_for(lambda: a.running() == "ac", what="b is down")
     for path in ("connections", "queues"):
         assert Api(a).send("GET", path, status=200).headers["x-unanswered-nodes"] == b.name, path
-    a.ctl("close_all_connections", "test", output=f"Node {b.name} did not respond")
+    a.ctl("close_all_connections", "test", exit_code=75, output=f"Node {b.name} did not respond")
     b.kill()
     wait_for(lambda: Api(a).send("GET", "connections", status=200).headers["x-unanswered-nodes"] is None)
 

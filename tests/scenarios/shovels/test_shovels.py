@@ -177,7 +177,8 @@ def test_links_start_from_a_definitions_file(cluster):
     assert fill(node, "in", 3) == receive(node, "out", 3)
     parameters["shovel"]["dest-protocol"] = "amqp10"
     file.write_text(json.dumps(definitions))
-    assert [(row["list"], row["index"]) for row in node.rows("check_definitions", file)] == [("parameters", 0)]
+    rows = json.loads(node.ctl("check_definitions", file, "--formatter", "json", exit_code=65))
+    assert [(row["list"], row["index"]) for row in rows] == [("parameters", 0)]
     node.ctl("import_definitions", file, exit_code=65, output="amqp10 is not supported")
 
 
