@@ -52,6 +52,6 @@ if [ "$current_level" -le "$released_level" ]; then
 fi
 
 [ "${1:-}" != --build-only ] || exit 0
-files=(tests/scenarios/upgrade/test_{upgrades,whole_cluster,splits}.py)
+files=(tests/scenarios/upgrade/test_{upgrades,whole_cluster,node_types,splits}.py)
 [ "$released_level" != 3 ] || files+=(tests/scenarios/upgrade/test_level_4.py)
 WARREN_BASELINE=$baseline WARREN_NEXT=$next exec "$PYTHON" -m pytest "${files[@]}" "$@"
