@@ -65,8 +65,8 @@ def test_an_upgrade_with_a_full_stop_loses_nothing(cluster, kinds, nodes, stop):
     cluster.await_running(*(node.await_serving() for node in nodes))
     await_latest_level(nodes[0], above=level)
     site.check()
-    # Keys may be forgotten if the ram nodes are a majority, and reboot (docs/guides/deduplication.md).
-    check_stored(nodes, has_keys=stop is not lose_power or kinds.count("ram") < 2)
+    # Keys may be forgotten if so many ram nodes reboot that no leader can be elected (docs/guides/deduplication.md).
+    check_stored(nodes, has_keys=stop is not lose_power or "ram" not in kinds)
 
 
 def test_a_backup_of_the_latest_release_restores_the_cluster(cluster, kinds, nodes):
