@@ -89,15 +89,18 @@ def test_move_refuses_a_destination_that_expires_messages_at_once(cluster):
 
 def test_a_delayed_exchange_with_messages_is_in_use(cluster):
     """delete_exchange --if-unused keeps an unbound delayed exchange unless it is known to be empty."""
-    a, b, _ = operated(cluster, "abc")
-    channel = confirming(b.channel())
+    nodes = operated(cluster, "abc")
+    channel = confirming(nodes[0].channel())
     arguments = {"x-delayed-type": "fanout", "x-quorum-initial-group-size": 1}
     channel.exchange("x-delayed-message", exchange="later", durable=True, arguments=arguments)
     channel.publish_confirmed("", b"waits", "later", headers={"x-delay": 3_600_000})
-    a.ctl("delete_exchange", "later", "--if-unused", exit_code=69, output="holds delayed messages (1)")
-    Api(a).send("DELETE", "exchanges/%2F/later?if-unused=true", status=400)
-    b.stop()
-    a.ctl("delete_exchange", "later", "--if-unused", exit_code=75, output="may hold delayed messages")
-    b.start()
-    wait_for(lambda: a.ctl_code("purge_delayed", "later") == 0, what="the exchange is purged")
-    a.ctl("delete_exchange", "later", "--if-unused")
+    members = nodes[0].rows("list_delayed")[0]["members"]
+    leader = next(node for node in nodes if node.name in members)
+    other = next(node for node in nodes if node is not leader)
+    other.ctl("delete_exchange", "later", "--if-unused", exit_code=69, output="holds delayed messages (1)")
+    Api(other).send("DELETE", "exchanges/%2F/later?if-unused=true", status=400)
+    leader.kill()
+    other.ctl("delete_exchange", "later", "--if-unused", exit_code=75, output="may hold delayed messages")
+    leader.start()
+    wait_for(lambda: other.ctl_code("purge_delayed", "later") == 0, what="the exchange is purged")
+    other.ctl("delete_exchange", "later", "--if-unused")

@@ -129,11 +129,11 @@ def test_a_large_unread_delivery_does_not_stop_the_input(cluster):
 def test_a_paused_consumer_resumes_when_the_alarm_ends(cluster):
     """A consumer that an alarm has stopped at its unacked limit continues without sending anything."""
     node = cluster.node("a").start()
-    publisher = confirming(node.channel())
+    publisher = node.channel()
     publisher.queue(queue="q")
     for _ in range(BACKLOG):
         publisher.publish("q")
-    assert all(publisher.outcomes(BACKLOG, within=10 * PATIENCE))
+    wait_for(lambda: publisher.ready("q") == BACKLOG)
     node.ctl("set_vm_memory_high_watermark", "absolute", "1")
     wait_for(lambda: find(node, "memory_alarm"))
     consumer = node.channel()

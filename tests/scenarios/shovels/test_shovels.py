@@ -235,8 +235,9 @@ def test_a_migration_reports_a_paused_source_queue(cluster):
 
     wait_for(lambda: status() == [("waiting", True)], 30, "the status reports the paused queue")
     far.ctl("resume_queue", "q")
+    wait_for(lambda: status() == [("empty", False)], what="the messages have moved, and the reason is cleared")
+    new.ctl("resume_queue", "q")  # the migration has copied the pause with the definitions
     assert receive(new, "q", 3) == bodies
-    wait_for(lambda: status() == [("empty", False)], what="the reason is cleared")
 
 
 def test_a_pilot_leaves_other_applications_alone(cluster):
