@@ -82,6 +82,8 @@ def test_move_refuses_a_destination_that_expires_messages_at_once(cluster):
     node.declare(queue="instant", durable=True, arguments={"x-message-ttl": 0})
     fill(node, BODIES)
     node.ctl("move_messages", "m", "instant", exit_code=65, output="TTL of 0")
+    node.ctl("set_policy", "dead", "^instant$", '{"dead-letter-exchange": "missing"}')
+    node.ctl("move_messages", "m", "instant", exit_code=65, output="TTL of 0")
     node.ctl("set_policy", "dead", "^instant$", '{"dead-letter-exchange": "", "dead-letter-routing-key": "dead"}')
     node.ctl("move_messages", "m", "instant", output="100 messages moved")
     wait_for(lambda: node.channel().ready("dead") == len(BODIES), what="the dead letters arrive")
