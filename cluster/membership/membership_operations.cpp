@@ -227,7 +227,8 @@ NodeId MembershipOperations::node_to_remove(const MembershipView& view) const {
 void MembershipOperations::check_loss(const MembershipView& view, MembershipEffects& effects) {
   if (!change_->accepts_loss && !change_->cluster.empty() && view.has_last_config_values())
     return fail({would_lose, fmt::format("this would erase the configuration values in the service registry of node "
-                                         "{}. Save them with export_configs, and use --accept-loss to confirm the loss",
+                                         "{}. While its broker runs, save each vhost's values with export_configs -p. "
+                                         "Then use --accept-loss to confirm the loss",
                                          self_.name)},
                 effects);
   const NodeId node = node_to_remove(view);
