@@ -251,7 +251,8 @@ void examine_queue_defaults(const Survey& survey, Findings& findings) {
                !policy.contains("ha-promote-on-failure");
       },
       {"After a failure, a mirror that is not synchronized is not promoted",
-       "Keep the mirrors in sync. To prefer availability to messages, set ha-promote-on-failure to always."},
+       "The queue then waits for its node, so set ha-sync-mode to automatic. To prefer availability to messages, set "
+       "ha-promote-on-failure to always."},
       findings);
   find_objects(
       survey.queues,
@@ -331,7 +332,7 @@ Findings changed_defaults_of(const Survey& survey) {
   examine_access_defaults(survey.definitions, findings);
   if (survey.version() < "4")
     findings.push_back({"The default memory watermark is 0.6 of the host's memory, not 0.4",
-                        "Set vm_memory_high_watermark.relative if other programs share the host."});
+                        "Set vm_memory_high_watermark.relative = 0.4 if other programs share the host."});
   if (!listeners_of(survey.overview, "http/prometheus", {}).empty())
     findings.push_back({"Metrics are served only to localhost until they are configured",
                         "Enable the plugin rabbitmq_prometheus on Warren too, or set prometheus.tcp.port."});

@@ -120,10 +120,10 @@ class Migration {
 
   // Returns the exit code of --check.
   int print_findings(const MigrationPlan& plan) {
-    say(fmt::format("{} {} at {}:{} has {} vhosts and {} queues.",
-                    survey_.is_warren() ? "Warren, emulating RabbitMQ" : "RabbitMQ", survey_.version(),
-                    brokers_.rabbit().host, brokers_.rabbit().port, list_of(survey_.definitions, "vhosts").size(),
-                    survey_.queues.size()));
+    say(fmt::format("{} {} at {}:{} has {} and {}.", survey_.is_warren() ? "Warren, emulating RabbitMQ" : "RabbitMQ",
+                    survey_.version(), brokers_.rabbit().host, brokers_.rabbit().port,
+                    counted(list_of(survey_.definitions, "vhosts").size(), "vhost"),
+                    counted(survey_.queues.size(), "queue")));
     for (const Finding& finding : plan.findings)
       say(fmt::format("{}: {}\n    {}", finding.is_serious ? "problem" : "note", finding.text, finding.advice));
     for (const Finding& change : plan.changed_defaults)
