@@ -47,7 +47,10 @@ def test_a_backlog_with_many_priorities_is_written_in_whole_chunks(cluster):
         for number in range(batch):
             channel.publish("q", body, delivery_mode=2, priority=number % 256)
         assert all(channel.outcomes(batch))
-    assert transferred_bytes(node, "wchar") < 3 * rounds * batch * len(body)
+    # Each message is written to the WAL and to the store. A new WAL file is also filled with zeros if syncs are short.
+    files = list((node.directory / "data" / "journal").iterdir())
+    zeros_max = max(int(file.suffix[1:]) for file in files) * min(file.stat().st_size for file in files)
+    assert transferred_bytes(node, "wchar") - zeros_max < 2.5 * rounds * batch * len(body)
 
 
 def test_a_policy_reaches_a_small_vhost_among_many_queues(cluster):
