@@ -160,8 +160,8 @@ Problem MemberOutages::describe(Kind kind, const std::string& nodes, const Affec
       problem.text =
           fmt::format("{} cannot serve clients: the cluster has continued without a majority of its nodes.", subject);
       problem.remedies = {{"Start the missing nodes, or restore network connectivity."},
-                          {"If they will never return, remove them with forget_cluster_node. The queues then serve "
-                           "clients again, with the messages that the remaining replicas contain."}};
+                          {"If they will never return, remove them with the command under node_down. The queues then "
+                           "serve clients again, with the messages that the remaining replicas contain."}};
       break;
     case Kind::without_majority:
       problem.text = fmt::format("{} can neither confirm nor deliver without {}.", subject, nodes);
