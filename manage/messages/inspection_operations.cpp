@@ -141,9 +141,10 @@ std::optional<AdminError> complete_job(ShardQuery& query, const JsonMap& argumen
   if (destination->ref.id == query.queue) return invalid_argument("the destination must be another queue");
   const auto policy = context.catalog.policy_of(destination->ref.id);
   const broker::QueueSettings settings = broker::settings_of(*destination, policy ? &policy->settings : nullptr);
-  const bool dead_letters = settings.dead_letter && context.catalog.find_exchange(
-                                                        destination->vhost, settings.dead_letter->exchange) != nullptr;
-  if (settings.message_ttl_ms == 0 && !dead_letters)
+  const bool has_dead_letter_exchange =
+      settings.dead_letter &&
+      context.catalog.find_exchange(destination->vhost, settings.dead_letter->exchange) != nullptr;
+  if (settings.message_ttl_ms == 0 && !has_dead_letter_exchange)
     return invalid_argument(fmt::format(
         "queue '{}' has a message TTL of 0, so it would discard the messages that it cannot deliver at once", name));
   job.destination = destination->ref.id;

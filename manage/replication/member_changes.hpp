@@ -10,8 +10,8 @@
 
 namespace warren::manage {
 
-// Returns the queue that the arguments "vhost" and "queue" name, or its partitions if it is partitioned; the argument
-// "partition" selects one partition. Fails unless the queue has members and, if `type` is given, is of that type.
+// Looks up a queue by the arguments "vhost" and "queue". For a partitioned queue, returns all partitions, or the one
+// selected by "partition". Fails unless the queue has members and, if `type` is given, is of that type.
 // `action` completes the error "Cannot ... a classic queue".
 Result<std::vector<QueueId>, AdminError> named_member_queues(const JsonMap& arguments, const AdminContext& context,
                                                              std::optional<broker::QueueType> type,

@@ -53,8 +53,7 @@ struct Thresholds {
   std::int64_t flooded_bytes() const { return 16 * window_bytes; }
   // The limit for publishes that the Resender keeps until they are confirmed. Above it, their publishers wait.
   std::int64_t resender_bytes() const { return 2 * window_bytes; }
-  // The limit for publishes without a producer sequence number that the QueueGate holds. Above it, further publishes
-  // are refused.
+  // While the QueueGate buffers more bytes than this, it refuses publishes without a producer sequence number.
   std::int64_t gate_bytes() const { return 2 * window_bytes; }
   // The limit for publishes that wait behind OrderBarriers. Above it, their publishers wait.
   std::int64_t barrier_bytes() const { return window_bytes / 2; }
