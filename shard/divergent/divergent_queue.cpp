@@ -10,6 +10,7 @@
 #include "broker/catalog/assignment/epoch_numbers.hpp"
 #include "broker/catalog/codec/definition_records.hpp"
 #include "broker/queue/storage/contents.hpp"
+#include "cluster/controller/cluster_shape.hpp"
 
 namespace warren::shard {
 namespace {
@@ -97,12 +98,22 @@ bool is_founder(NodeId node, const Divergence& found, const broker::Catalog& win
   return false;
 }
 
+// Whether the winner may serve the queue from a replica that was deleted in a discarded generation, because the queue
+// moved away from that node. Neither node of a pair can take part in the other's generation without sharing it.
+bool may_use_deleted_replica(const Divergence& found, const broker::QueueDefinition& queue,
+                             const broker::QueueDefinition& there, const broker::Catalog& winner, NodeId self) {
+  if (found.own.empty() || there.owner == queue.owner || cluster::find_partner(winner, self)) return false;
+  // The founder has kept its replica. But after a change, it may have received the queue from a node that had none.
+  return !is_founder(there.owner, found, winner) || there.history->changed_revision > found.other.back().revision;
+}
+
 // Rule 2 of find_divergent_queues(). `there`: the queue in the winner's catalog, or null.
 bool is_whole_replica_divergent(const Divergence& found, const broker::QueueDefinition& queue,
                                 const broker::QueueDefinition* there, const broker::Catalog& winner, NodeId self) {
   if (queue.ref.id > found.last_shared_queue) return true;
   if (there == nullptr && (!found.own.empty() || found.was_other_behind())) return true;
   if (found.was_other_behind() && queue.history->changed_revision > found.other.back().shared_revision()) return true;
+  if (there != nullptr && may_use_deleted_replica(found, queue, *there, winner, self)) return true;
   if (found.is_other_from_backup()) return there == nullptr || queue.mirrors_version != 0;
   // A majority confirms for a queue with members, so only its owner is sure to have every message. force_boot may have
   // made any member the only one. The others then join again, which overwrites their replicas.

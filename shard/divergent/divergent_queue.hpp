@@ -70,7 +70,8 @@ std::optional<DiscardedChanges> find_discarded_changes(const broker::CatalogCoun
 //   1. The epochs of a discarded generation are divergent. The winner has never seen them.
 //   2. The whole replica is divergent if the winner's queue may lack even older messages: the winner has no such queue,
 //      or it continued from a replica that was out of date. That is so if it had missed a change of the queue's owner
-//      or in-sync set before the split, comes from a backup, or has dropped the other members of the queue.
+//      or in-sync set before the split, comes from a backup, or has dropped the other members of the queue. It is also
+//      so if the winner's owner may have taken part in a discarded generation, and deleted its replica there.
 //
 // A node that has only crashed and returned has no generation of its own, and drops a queue that the winner has
 // deleted.

@@ -1,11 +1,12 @@
-"""Which side wins a split brain of two nodes, and what becomes of the loser's messages. Needs root and `ip`."""
+"""Which side wins a split brain, and what becomes of the loser's messages. Needs root and `ip`."""
 
 import pytest
 
 from tests.support.clients import PERSISTENT, confirming
+from tests.support.cluster import SHORT_WAIT
 from tests.support.doctor import find
-from tests.support.mirrored import await_mirrors, await_owner, fill, numbered
-from tests.support.network import cut
+from tests.support.mirrored import await_mirrors, await_owner, fill, names, numbered, policy
+from tests.support.network import cut, three_nodes
 from tests.support.splits import await_situation, bodies_of, messages_of, pair, split_won_by
 from tests.support.waiting import wait_for
 
@@ -109,6 +110,26 @@ def test_deletion_if_unused_loses_no_message_of_the_other_side(cluster, publishe
         wait_for(lambda: a.ctl_code("delete_queue", "m used", "--if-unused") == 0, what="a deletes the queue")
     messages = messages_of(a, "m used", len(BEFORE + published))
     assert [(one.body, one.redelivered) for one in messages] == [(body, True) for body in BEFORE + published]
+
+
+def test_queue_that_moved_on_the_losing_side_keeps_its_messages(cluster):
+    """After force_boot on two of three nodes, a queue moves on the losing side. The winner still names the former owner,
+    which has deleted its replica, so the new owner republishes all messages."""
+    a, b, c = three_nodes(cluster, SHORT_WAIT)
+    b.declare(queue="m", durable=True)
+    fill(b, BEFORE)
+    with cut((a, b), (a, c)):
+        with cut((b, c)):
+            for node in (c, a):
+                wait_for(lambda node=node: node.ctl_code("force_boot") == 0, what="force_boot is accepted")
+        cluster.await_running(b, c)
+        policy(c, "nodes", names(b, c), ha_sync_mode="automatic")
+        await_mirrors(c, "b", "c")
+        policy(c, "nodes", names(c), ha_sync_mode="automatic")
+        await_mirrors(c, "c", "")
+        a.declare(queue="used", durable=True)
+    cluster.await_running(a, b, c)
+    assert bodies_of(a, "m", len(BEFORE)) == BEFORE, "the messages"
 
 
 def test_restarted_ram_node_declares_a_deleted_queue_with_its_arguments(cluster):

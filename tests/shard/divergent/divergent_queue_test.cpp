@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
+
 #include "broker/catalog/codec/catalog_image.hpp"
 #include "broker/catalog/codec/catalog_snapshot.hpp"
 #include "broker/catalog/codec/definition_records.hpp"
@@ -174,6 +176,46 @@ TEST_CASE("the whole replica is divergent exactly if the winner's queue may lack
           ((has_own_generation && has_winner_deleted_it) || has_winner_missed_change || is_winner_from_backup));
     if (has_own_generation) CHECK(is_divergent(fork.next_in(fork.catalog)));
     if (!has_winner_deleted_it) CHECK_FALSE(is_divergent(of_winner));
+  }
+}
+
+TEST_CASE_FIXTURE(ForkFixture, "the whole replica is divergent if the winner's owner may have deleted its own") {
+  constexpr NodeId kThirdNode{3};
+  apply(broker::AddNode{"c@h", broker::NodeKind::disc, "h", 3, 0, kFeatureLevel});
+  apply(broker::NodeUp{kThirdNode, 7, "h", 1, {}, kFeatureLevel});
+  queue = host_queue("moved", kThirdNode);
+  peer.reset();
+  image_of(catalog).restore(peer);
+  const Position shared = next_in(catalog);
+  const auto transfer = [&](broker::Catalog& log, NodeId to) {
+    REQUIRE(log.apply(broker::TransferOwner{queue, log.queue(queue)->ref.epoch, to}).ok());
+    REQUIRE(log.queue(queue)->owner == to);
+  };
+  const auto is_whole_divergent = [&] {
+    return std::ranges::any_of(follow_peer(), [&](const DivergentQueue& one) {
+      return one.definition.ref.id == queue && one.is_divergent(shared);
+    });
+  };
+  catalog.start_generation({kLocalNode, 77});
+  SUBCASE("both sides name the same owner") {
+    peer.start_generation({kPeerNode, 88});
+    CHECK_FALSE(is_whole_divergent());
+  }
+  SUBCASE("the queue has left the winner's owner") {
+    transfer(catalog, kLocalNode);
+    peer.start_generation({kPeerNode, 88});
+    CHECK(is_whole_divergent());
+  }
+  SUBCASE("the winner has moved it on to its founder") {
+    transfer(catalog, kLocalNode);
+    peer.start_generation({kPeerNode, 88});
+    transfer(peer, kPeerNode);
+    CHECK(is_whole_divergent());
+  }
+  SUBCASE("the winner's founder has owned it since the split") {
+    transfer(catalog, kLocalNode);
+    peer.start_generation({kThirdNode, 88});
+    CHECK_FALSE(is_whole_divergent());
   }
 }
 
