@@ -88,6 +88,8 @@ class Balance {
       fates |= when(message.has_ttl, fate(expired));
       // If a channel ends during its commit, or before a route is final, the shard does the rest without confirms.
       fates |= when(message.state == PublishState::sent, fate(queue_unavailable));
+      // A message that is routed again after its answer goes to the additional queues without confirms.
+      fates |= when(message.may_be_answered_early, fate(queue_unavailable));
       for (const auto& [queue, receipt] : message.receipts) fates |= when(receipt.is_rejected, fate(rejected));
     }
     for (std::size_t number = 0; number < history_.queues.size(); ++number) {

@@ -133,6 +133,7 @@ struct MessageHistory {
   std::set<BoundQueue> bound_queues = {};    // on that node, from the publish until it was accepted
   bool is_persistent = true;
   bool has_ttl = false;
+  bool may_be_answered_early = false;  // its node did not withhold confirms until the route was final
   std::size_t body_bytes = 0;
   std::map<std::size_t, Receipt> receipts = {};  // by queue
 };
