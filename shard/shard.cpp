@@ -194,6 +194,7 @@ void Shard::check_invariants() {
   if (replica_.queues_run() && std::exchange(checked_catalog_, catalog().version()) != catalog().version())
     broker::check_assignments(catalog());
   queues_.check_invariants();
+  sessions_.check_invariants();
 }
 
 // ---- inputs ----

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.hpp"
 #include "broker/queue/delayed/delay_headers.hpp"
 #include "broker/session/context.hpp"
 
@@ -57,12 +58,17 @@ void ProvisionalRoutes::add(ProvisionalRoute route) {
   route.counted_bytes = sizeof(ProvisionalRoute) + route.message->footprint_bytes() + route.vhost.size() +
                         route.reached.size() * sizeof(QueueId);
   for (const std::string& key : route.extra_keys) route.counted_bytes += sizeof(key) + key.size();
-  (route.sequence != 0 ? withheld_bytes_ : other_bytes_) += route.counted_bytes;
+  route.counts_as_withheld = route.sequence != 0;
+  bytes_counting(route) += route.counted_bytes;
   routes_.push_back(std::move(route));
 }
 
 bool ProvisionalRoutes::has_work(const SessionContext& context) const {
-  return checked_ < routes_.size() || version_ != context.catalog.version() || are_routes_final(context);
+  return checked_ < routes_.size() || has_changed(context) || are_routes_final(context);
+}
+
+bool ProvisionalRoutes::has_changed(const SessionContext& context) const {
+  return version_ != context.catalog.version() || withholds_ != withholds_confirms(context.catalog.cluster_state());
 }
 
 std::optional<std::span<const QueueRef>> ProvisionalRoutes::search(ProvisionalRoute& route, bool may_resume,
@@ -97,12 +103,15 @@ void ProvisionalRoutes::count_routed(const ProvisionalRoute& route, bool is_fina
 std::optional<Rerouted> ProvisionalRoutes::next(SessionContext& context) {
   const Catalog& catalog = context.catalog;
   const bool is_final = are_routes_final(context);
-  const bool has_changed = std::exchange(version_, catalog.version()) != version_;
-  if (has_changed || is_final) checked_ = 0;
-  const bool may_resume = std::exchange(is_settling_, is_final) == is_final && (is_final || !has_changed);
+  const bool starts_over = has_changed(context);
+  version_ = catalog.version();
+  withholds_ = withholds_confirms(catalog.cluster_state());
+  if (starts_over || is_final) checked_ = 0;
+  const bool may_resume = std::exchange(is_settling_, is_final) == is_final && (is_final || !starts_over);
   ProvisionalRoute& route = routes_[checked_];
   context.work.spend(kRouteUnits);
-  if (!is_final && route.routed_in == version_) {
+  const auto may_confirm = [&] { return route.sequence != 0 && !route.reached.empty() && !withholds_; };
+  if (!is_final && route.routed_in == version_ && !may_confirm()) {
     ++checked_;
     return std::nullopt;
   }
@@ -114,15 +123,23 @@ std::optional<Rerouted> ProvisionalRoutes::next(SessionContext& context) {
   if (search_.exchange) count_routed(route, is_final, context);
   if (!is_final) {
     ++checked_;
-    return Rerouted{route, added_, was_unplaced, false};
+    const bool releases_confirm = may_confirm();
+    const std::uint64_t sequence = releases_confirm ? std::exchange(route.sequence, 0) : route.sequence;
+    return Rerouted{route, added_, was_unplaced, false, sequence, releases_confirm};
   }
   if (search_.exchange)
     for (const ExchangeId exchange : context.router.history_exchanges())
       context.history.push_back({exchange, route.message, route.publisher});
-  (route.sequence != 0 ? withheld_bytes_ : other_bytes_) -= route.counted_bytes;
+  bytes_counting(route) -= route.counted_bytes;
   settled_ = std::move(route);
   routes_.pop_front();
-  return Rerouted{settled_, added_, was_unplaced, true};
+  return Rerouted{settled_, added_, was_unplaced, true, settled_.sequence, true};
+}
+
+void ProvisionalRoutes::check_invariants(const SessionContext& context) const {
+  if (is_due(context) || withholds_confirms(context.catalog.cluster_state())) return;
+  for (const ProvisionalRoute& route : routes_)
+    WARREN_CHECK(route.sequence == 0 || route.reached.empty(), "a confirm is withheld only while later ones would be");
 }
 
 }  // namespace warren::broker::session

@@ -2,7 +2,8 @@
 //
 // Such a message goes at once to the queues that the node knows. The shard keeps it, and routes it again when the
 // catalog changes, for any new queues. The route is *final* when the definitions are current, or have been stale for
-// the wait limit. Only then does the publisher get its confirm, or an unroutable message its return.
+// the wait limit. Only then does an unroutable message get its return. The confirm of a routable message waits for the
+// final route too, but only while withholds_confirms() is true.
 //
 // The shard keeps these messages and not their channel, so that they also reach the new queues if the publisher leaves.
 #pragma once
@@ -42,6 +43,7 @@ struct ProvisionalRoute {
   std::uint64_t sequence = 0;  // sequence number of the withheld confirm; zero if there is none
   bool is_mandatory = false;
   bool needs_wal = false;  // the message must not bypass the WAL, because an ack in its transaction depends on it
+  bool counts_as_withheld = false;  // which limit `counted_bytes` counts toward; it stays when the confirm is released
   std::size_t counted_bytes = 0;
 
   // Adds the queues to `reached`, and returns those that were not yet listed.
@@ -54,6 +56,8 @@ struct Rerouted {
   const RouteTargets& added;  // the queues that have not received the message yet
   bool was_unplaced = false;  // the message had reached no queue before this routing
   bool is_final = false;
+  std::uint64_t sequence = 0;     // sequence number of the confirm that was withheld until now; zero if there is none
+  bool releases_confirm = false;  // that confirm now waits only for the queues
 };
 
 // Whether the confirm for a message that has reached a queue must wait until its route is final. False while no disc
@@ -83,6 +87,7 @@ class ProvisionalRoutes {
   std::optional<Rerouted> next(SessionContext& context);
   // Frees the message of the last result of next(), which invalidates that result.
   void release_settled() { settled_ = {}; }
+  void check_invariants(const SessionContext& context) const;
 
  private:
   // The search for one route, which may take several steps.
@@ -94,6 +99,11 @@ class ProvisionalRoutes {
   };
 
   bool has_work(const SessionContext& context) const;
+  // Whether the catalog or withholds_confirms() has changed since the last call of next().
+  bool has_changed(const SessionContext& context) const;
+  std::size_t& bytes_counting(const ProvisionalRoute& route) {
+    return route.counts_as_withheld ? withheld_bytes_ : other_bytes_;
+  }
   void count_routed(const ProvisionalRoute& route, bool is_final, SessionContext& context) const;
   // Routes the message with the current catalog, and returns its queues. Returns nothing if the work budget is spent
   // first; with `may_resume`, an interrupted search continues.
@@ -102,6 +112,7 @@ class ProvisionalRoutes {
   std::deque<ProvisionalRoute> routes_;  // the messages that may need rerouting, in publish order
   std::size_t checked_ = 0;              // number of routes checked against the catalog of `version_`
   CatalogVersion version_;
+  bool withholds_ = true;     // withholds_confirms() at the last call of next()
   bool is_settling_ = false;  // the last call of next() was for a final route
   Search search_;
   ProvisionalRoute settled_;  // the last route that was removed from `routes_`

@@ -184,6 +184,7 @@ class SessionHost {
 
   std::size_t size() const { return sessions_.size(); }
   std::size_t provisional_bytes() const { return context_.provisional.bytes(); }
+  void check_invariants() const { context_.provisional.check_invariants(context_); }
   broker::session::ConnectionCounts& connections() { return connections_; }
   const broker::session::ConnectionCounts& connections() const { return connections_; }
   ConnectionTotals& totals() { return totals_; }

@@ -396,11 +396,11 @@ void on_rerouted(MethodContext& ctx, const Rerouted& rerouted) {
   const RouteTargets& added = rerouted.added;
   UnconfirmedPublishes& confirms = route.needs_wal ? channel.transaction->unconfirmed : channel.unconfirmed;
   const auto count = static_cast<std::uint32_t>(added.queues.size());
-  const bool is_open =
-      route.sequence != 0 && confirms.add_queues(route.sequence, count, added.must_reject(), added.are_numbered);
+  const std::uint64_t sequence = rerouted.sequence;
+  const bool is_open = sequence != 0 && confirms.add_queues(sequence, count, added.must_reject(), added.are_numbered);
   if (is_open)
-    for (const NodeId node : added.remote_nodes) confirms.expect_from(node, route.sequence);
-  enqueue_added(rerouted, is_open ? route.sequence : 0, ctx.step);
+    for (const NodeId node : added.remote_nodes) confirms.expect_from(node, sequence);
+  enqueue_added(rerouted, is_open ? sequence : 0, ctx.step);
   if (count != 0) ctx.count(&MessageCounts::routed, count);
   const bool is_unroutable = rerouted.is_final && route.reached.empty();
   if (is_unroutable)
@@ -410,7 +410,7 @@ void on_rerouted(MethodContext& ctx, const Rerouted& rerouted) {
   while (channel.unplaced == 0 && !channel.parked_acks.empty()) ack_buffered(ctx, channel.parked_acks.pop_front());
   const bool may_lack_queues =
       is_unroutable && !ctx.step.catalog.cluster_state().allows(Activity::drop, ctx.step.now.instant_ms);
-  if (is_open && rerouted.is_final) confirms.on_confirm(route.sequence, route.sequence, may_lack_queues);
+  if (is_open && rerouted.releases_confirm) confirms.on_confirm(sequence, sequence, may_lack_queues);
   ctx.mark_unflushed();
 }
 

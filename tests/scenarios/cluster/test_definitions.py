@@ -75,6 +75,19 @@ def test_minority_serves_messages(cluster):
     traffic.end()
 
 
+def test_minority_confirms_what_was_published_as_it_lost_the_majority(cluster):
+    """A confirm that was withheld just after two crashes does not wait for the publish timeout."""
+    a, b, c = cluster.form("disc", "disc", "disc")
+    channel = confirming(a.channel())
+    channel.call("queue.declare", queue="local", durable=True)
+    channel.bind("local", "amq.direct", "key")
+    b.kill()
+    c.kill()
+    # The lease ends after 0.8 s, and the majority counts as lost after 2 s.
+    time.sleep(1.2)
+    channel.publish_confirmed("key", b"one", exchange="amq.direct", delivery_mode=2)
+
+
 @pytest.mark.checklist("cluster", 36)
 @pytest.mark.checklist("mirroring", 13)
 def test_ram_node_loses_no_message(cluster):

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/catalog/assignment/partitions.hpp"
+#include "broker/session/provisional_routes.hpp"
 
 namespace warren::sim::multi_node::swarm {
 
@@ -22,6 +23,12 @@ const broker::QueueDefinition* find_queue(const broker::Catalog& catalog, std::s
 std::uint64_t generation_of(const broker::Catalog& catalog) {
   const std::vector<std::uint64_t>& ids = catalog.counters().generations.ids;
   return ids.empty() ? 0 : ids.back();
+}
+
+bool answers_early(const Member& server) {
+  return std::ranges::any_of(server.threads, [](const ShardThread& thread) {
+    return !broker::session::withholds_confirms(thread.shard->catalog().cluster_state());
+  });
 }
 
 std::set<BoundQueue> bound_queues(const History& history, const MessageHistory& message, const Member& server) {

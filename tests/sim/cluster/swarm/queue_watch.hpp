@@ -15,6 +15,8 @@ namespace warren::sim::multi_node::swarm {
 const broker::QueueDefinition* find_queue(const broker::Catalog& catalog, std::string_view name);
 // Zero: the generation that the cluster began with.
 std::uint64_t generation_of(const broker::Catalog& catalog);
+// Whether a shard of the node answers publishes without waiting for their final route.
+bool answers_early(const Member& server);
 // Returns the queues to which the message's exchange routes every message at once, on all shards of the node.
 std::set<BoundQueue> bound_queues(const History& history, const MessageHistory& message, const Member& server);
 

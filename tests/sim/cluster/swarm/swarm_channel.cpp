@@ -108,6 +108,7 @@ void SwarmChannel::on_confirm(std::uint64_t tag, bool multiple, PublishState sta
 
 void SwarmChannel::note_accepted(std::size_t number, const Member& server) {
   MessageHistory& message = shared_.history.messages[number];
+  if (message.exchange && answers_early(server)) message.may_be_answered_early = true;
   if (message.state != PublishState::accepted) return;
   if (!is_transactional_) shared_.on_accepted(server);
   const std::set<BoundQueue> bound = bound_queues(shared_.history, message, server);

@@ -1,7 +1,6 @@
 // The requests and publishes that a channel of a swarm sends.
 #include <algorithm>
 
-#include "broker/session/provisional_routes.hpp"
 #include "tests/sim/cluster/swarm/queue_watch.hpp"
 #include "tests/sim/cluster/swarm/swarm_channel.hpp"
 
@@ -205,11 +204,11 @@ void SwarmChannel::publish_one(const Member& server, std::optional<std::size_t> 
   for (const ShardThread& thread : server.threads) {
     const broker::Catalog& catalog = thread.shard->catalog();
     message.revision = std::min(message.revision, catalog.revision());
-    if (exchange && !broker::session::withholds_confirms(catalog.cluster_state())) message.may_be_answered_early = true;
     for (const QueueHistory& one : history.queues)
       if (const auto* known = find_queue(catalog, one.declaration.name)) message.known_queues.push_back(known->ref.id);
   }
   message.generation = generation_of(server.shard->catalog());
+  message.may_be_answered_early = exchange && answers_early(server);
   message.bound_queues = bound_queues(history, message, server);
   ByteBuffer properties;
   amqp::encode_properties(choose_properties(message), properties);
