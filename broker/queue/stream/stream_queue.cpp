@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "amqp/properties.hpp"
 #include "base/hash.hpp"
 #include "broker/queue/undeliverable.hpp"
 
@@ -13,6 +14,13 @@ namespace {
 // Differs between the owners of a stream, and between the processes of one.
 std::uint64_t owner_nonce(QueueRef ref, const Now& now) {
   return hash_number(hash_number(ref.epoch.value) + static_cast<std::uint64_t>(now.wall_ms()));
+}
+
+// A stream stores no state per message, so a possible duplicate carries its flag in a header.
+MessageRef with_redelivered_header(const Message& message) {
+  ByteBuffer properties;
+  amqp::copy_with_header(message.properties(), "x-redelivered", 1, properties);
+  return derive_message(message.exchange(), message.routing_key(), properties.view(), message, message.traits());
 }
 
 }  // namespace
@@ -32,13 +40,14 @@ void StreamQueue::append(Enqueue& enqueue, const Now& now, QueueEffects& effects
   if (log_.ref().epoch > kLastEpochWithPositions) return confirms_.reject(enqueue);
   if (enqueue.is_numbered() && !confirms_.admit(enqueue, log_.track_senders(), log_.ref(), log_.is_durable(), effects))
     return;
-  // A stream cannot flag a duplicate. A publisher without confirms would not learn of a nack, and lose its message.
+  // A duplicate would stay in the stream. A publisher without confirms would not learn of a nack, and lose its message.
   if (enqueue.may_be_duplicate && enqueue.wants_confirm()) {
     log_.track_senders().on_rejected(enqueue);
     return confirms_.reject(enqueue);
   }
   confirms_.accept(enqueue, log_.is_recorded());
   effects.count(&MessageCounts::publish);
+  if (enqueue.redelivered) enqueue.message = with_redelivered_header(*enqueue.message);
   log_.append(std::move(enqueue.message), wal_bypass_for(enqueue), now, effects);
   retention_.on_appended(now);
 }

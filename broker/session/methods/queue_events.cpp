@@ -24,17 +24,9 @@ constexpr std::int64_t kWindowUpdateBytesMin = limits::kConsumerWindowBytes / 4;
 
 // The headers that the broker adds to a message, beginning with the least important.
 constexpr std::string_view kBrokerHeaders[] = {
-    "x-routed-by",
-    "timestamp_in_ms",
-    "x-last-death-exchange",
-    "x-last-death-queue",
-    "x-last-death-reason",
-    "x-first-death-exchange",
-    "x-first-death-queue",
-    "x-first-death-reason",
-    "x-delivery-count",
-    "x-stream-offset",
-    "x-death",
+    "x-routed-by",         "timestamp_in_ms",        "x-last-death-exchange", "x-last-death-queue",
+    "x-last-death-reason", "x-first-death-exchange", "x-first-death-queue",   "x-first-death-reason",
+    "x-redelivered",       "x-delivery-count",       "x-stream-offset",       "x-death",
 };
 
 // A content header cannot be split, and a client closes the connection on a frame that is too large.

@@ -143,6 +143,16 @@ TEST_CASE_FIXTURE(Stream, "a stream appends a numbered publish once, also after 
   CHECK(queue->log().end() == 1);
 }
 
+TEST_CASE_FIXTURE(Stream, "a message that may be a duplicate gets the header x-redelivered") {
+  run(Enqueue{.message = message("a"), .publisher = {}, .channel = {}});
+  run(Enqueue{.message = message("a"), .publisher = {}, .channel = {}, .redelivered = true});
+  std::vector<bool> flags;
+  queue->log().for_each_in_memory([&](const QueuedMessage& queued, bool) {
+    flags.push_back(amqp::decode_properties(queued.message->properties())->headers.find("x-redelivered") != nullptr);
+  });
+  CHECK(flags == std::vector{false, true});
+}
+
 TEST_CASE_FIXTURE(Stream, "readers of paged-out messages") {
   publish(4);
   advance_s(10);
