@@ -149,8 +149,22 @@ void CatalogReplica::guard_kept_queues(CatalogActions& actions) {
 AppliedCommand CatalogReplica::apply(const broker::Command& command) {
   CatalogActions actions;
   Result<broker::CatalogChanges, broker::ClientError> changes = apply_to_catalog(command, actions);
-  if (changes && !changes->changes.empty()) react(*changes, false, actions);
+  if (changes && !changes->changes.empty()) {
+    if (CloseSubscribers lost = lost_queues(command, *changes); !lost.queues.empty())
+      actions.push_back(std::move(lost));
+    react(*changes, false, actions);
+  }
   return {std::move(changes), std::move(actions)};
+}
+
+CloseSubscribers CatalogReplica::lost_queues(const broker::Command& command,
+                                             const broker::CatalogChanges& applied) const {
+  CloseSubscribers lost;
+  const auto* down = std::get_if<broker::NodeDown>(&command);
+  if (down == nullptr || down->node != self_ || down->incarnation != incarnation_) return lost;
+  for (const broker::Change& change : applied.changes)
+    if (const auto* deleted = std::get_if<broker::QueueDeleted>(&change)) lost.add(deleted->queue);
+  return lost;
 }
 
 AppliedCommand CatalogReplica::start_generation(const broker::Catalog::NewGeneration& generation) {
@@ -366,9 +380,21 @@ bool CatalogReplica::start_before(const broker::CatalogImage& next) {
 
 CatalogReplica::Former CatalogReplica::describe() const {
   Former former{
-      ownership_of(catalog_), {}, catalog_.counters().generations.ids, cluster::find_partner(catalog_, self_)};
+      ownership_of(catalog_), {}, catalog_.counters().generations.ids, cluster::find_partner(catalog_, self_), {}};
   catalog_.for_each_node([&](const broker::NodeDefinition& node) { former.nodes.push_back(node); });
+  for (const QueueOwnership& owned : former.queues) {
+    const broker::QueueDefinition& queue = *catalog_.queue(owned.queue.id);
+    if (queue.owner == self_ && !queue.survives_restart()) former.transient_queues.push_back(queue);
+  }
   return former;
+}
+
+CloseSubscribers CatalogReplica::lost_queues(const Former& former) const {
+  CloseSubscribers lost;
+  if (!has_ended(self_) && !was_marked_down(former)) return lost;
+  for (const broker::QueueDefinition& queue : former.transient_queues)
+    if (catalog_.queue(queue.ref.id) == nullptr) lost.add(queue);
+  return lost;
 }
 
 CatalogActions CatalogReplica::replace(const broker::CatalogImage& image) {
@@ -394,6 +420,7 @@ CatalogActions CatalogReplica::replace(const broker::CatalogImage& image) {
   // time, and clients that stayed would get no replies.
   if (lists_former_process_ && queues_run_ && self != nullptr) actions.push_back(CloseSessions{kShutdownReason});
   actions.push_back(ReviewSessions{});
+  if (CloseSubscribers lost = lost_queues(former); !lost.queues.empty()) actions.push_back(std::move(lost));
   for (const QueueOwnership& queue : former.queues)
     if (same_queue(queue, catalog_) == nullptr) actions.push_back(ReviewMissingQueue{queue});
   // A process that has not been up yet has nothing to lose, and messages that arrive now are meant for it.

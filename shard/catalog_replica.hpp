@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -109,6 +110,17 @@ struct UpdatePartitions {
 struct CloseSessions {
   std::string reason;
 };
+// Closes the connections that own or consume from queues that the cluster has deleted because it took this process for
+// ended. Client libraries declare their queues again when they reconnect, but not when a consumer is canceled.
+struct CloseSubscribers {
+  std::set<QueueId> queues;
+  std::set<SessionRef> exclusive_owners;
+
+  void add(const broker::QueueDefinition& queue) {
+    queues.insert(queue.ref.id);
+    if (queue.exclusive()) exclusive_owners.insert(queue.exclusive_owner);
+  }
+};
 // Closes the connections for which the catalog has a close_reason(), and cancels the consumers that it forbids.
 struct ReviewSessions {
   std::string user = {};  // the user whose sessions to review; if empty, all sessions
@@ -125,8 +137,8 @@ struct WriteLog {
 using CatalogAction =
     std::variant<StartQueues, ReconcileQueue, ReconcileQueues, DropQueue, KeepQueues, ApplyPolicies, TransferQueues,
                  CompareGenerations, ReviewMissingQueue, CheckDiscardedGeneration, AwaitPeer, DropPeer, ResolvePeer,
-                 RestartPeer, ChangeOwners, UpdatePartitions, CloseSessions, ReviewSessions, DeleteAbandonedQueues,
-                 WriteLog, ReportUnsyncedPromotion, EndWaits>;
+                 RestartPeer, ChangeOwners, UpdatePartitions, CloseSessions, CloseSubscribers, ReviewSessions,
+                 DeleteAbandonedQueues, WriteLog, ReportUnsyncedPromotion, EndWaits>;
 // The actions that a catalog change requires. The shard must execute these actions in order, before it applies another
 // change to the catalog.
 using CatalogActions = std::vector<CatalogAction>;
@@ -194,6 +206,7 @@ class CatalogReplica {
     std::vector<broker::NodeDefinition> nodes;
     std::vector<std::uint64_t> generations;
     NodeId partner;
+    std::vector<broker::QueueDefinition> transient_queues;  // this node's queues that end with its process
   };
 
   // Whether the catalog says that this process is up.
@@ -213,6 +226,9 @@ class CatalogReplica {
   void react_to_loss(NodeId node, bool is_forced, CatalogActions& actions) const;
   void react_to_node(const broker::Change& change, CatalogActions& actions);
   Former describe() const;
+  // Each returns the queues that this process has lost while it was marked down: through a command, or in a snapshot.
+  CloseSubscribers lost_queues(const broker::Command& command, const broker::CatalogChanges& applied) const;
+  CloseSubscribers lost_queues(const Former& former) const;
   void compare_nodes(const Former& former, CatalogActions& actions) const;
   bool was_marked_down(const Former& former) const;
   bool has_begun_draining(const Former& former) const;

@@ -63,6 +63,15 @@ bool Session::holds_resources() const {
   return holds;
 }
 
+bool Session::consumes_from(const std::set<QueueId>& queues) const {
+  bool is_found = false;
+  for_each_channel([&](const Channel& channel) {
+    channel.consumers.for_each(
+        [&](ConsumerId, const ChannelConsumer& consumer) { is_found |= queues.contains(consumer.queue.id); });
+  });
+  return is_found;
+}
+
 // Even a client that has disabled heartbeats must accept them (AMQP 0-9-1, 4.2.7).
 void Session::probe_client() {
   if (running() && session_.pending_output_bytes() == 0) amqp::append_heartbeat(session_.output.bytes());

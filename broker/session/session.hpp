@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -62,6 +63,8 @@ class Session {
   void on_peer_change(const PeerChange& change, SessionContext& context);
   // Handles the reply to one of this session's SessionRequests.
   void on_backend_reply(access::RequestId id, const access::BackendReply& reply, SessionContext& context);
+  // Whether a consumer of this connection is subscribed to one of the queues.
+  bool consumes_from(const std::set<QueueId>& queues) const;
   // Whether the user may no longer read the queue of a consumer. Asks no backend.
   bool has_forbidden_consumers(SessionContext& context);
   // Applies changed permissions: drops the cached routes, and cancels the consumers that are no longer allowed.

@@ -223,6 +223,12 @@ void SessionHost::set_sender(SessionId id) {
 
 void SessionHost::execute(const CloseSessions& action) { close_all(action.reason); }
 
+void SessionHost::execute(const CloseSubscribers& action) {
+  close(kQueuesLostReason, [&](const SessionState& state) {
+    return action.exclusive_owners.contains(state.self) || session(state.self.id)->consumes_from(action.queues);
+  });
+}
+
 void SessionHost::execute(const ReviewSessions& action) {
   sessions_.for_each([&](SessionId id, std::unique_ptr<SessionEntry>& entry) {
     Session& session = entry->session;

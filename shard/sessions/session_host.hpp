@@ -32,6 +32,7 @@
 namespace warren::shard {
 
 struct CloseSessions;
+struct CloseSubscribers;
 struct DeleteAbandonedQueues;
 struct ReviewSessions;
 struct UpdatePartitions;
@@ -92,6 +93,7 @@ class SessionHost {
     for_each([&](Session& session, SessionContext& context) { session.on_peer_change(change, context); });
   }
   void execute(const CloseSessions& action);
+  void execute(const CloseSubscribers& action);
   void execute(const ReviewSessions& action);
   void execute(const DeleteAbandonedQueues& action);
   void execute(const UpdatePartitions& action);

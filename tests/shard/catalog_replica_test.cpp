@@ -171,6 +171,30 @@ TEST_CASE_FIXTURE(ReplicaFixture,
   CHECK(find<ReconcileQueues>(actions)->hosted);
 }
 
+TEST_CASE_FIXTURE(ReplicaFixture, "subscribers are closed if their queue has ended while this node was marked down") {
+  go_up();
+  broker::DeclareQueue own = declare_queue();
+  own.queue.owner = kSelf;
+  replica.apply(own);
+  const QueueId id = replica.catalog().find_queue(own.queue.vhost, "q")->ref.id;
+  const broker::NodeDown cut_off{kSelf, kProcess, false, true}, ended{kSelf, kProcess, false, false};
+  const broker::NodeUp back{kSelf, kProcess, "h", 1};
+  SUBCASE("in the log") {
+    CHECK(find<CloseSubscribers>(replica.apply(cut_off).actions) == nullptr);
+    const CatalogActions actions = replica.apply(ended).actions;
+    REQUIRE(find<CloseSubscribers>(actions) != nullptr);
+    CHECK(find<CloseSubscribers>(actions)->queues == std::set{id});
+  }
+  SUBCASE("in a snapshot") { CHECK(find<CloseSubscribers>(replace_after({cut_off, ended})) != nullptr); }
+  SUBCASE("in a snapshot that lists the node as up again") {
+    CHECK(find<CloseSubscribers>(replace_after({cut_off, ended, back})) != nullptr);
+  }
+  SUBCASE("but not after a short outage") { CHECK(find<CloseSubscribers>(replace_after({cut_off, back})) == nullptr); }
+  SUBCASE("nor after an ordinary deletion") {
+    CHECK(find<CloseSubscribers>(replace_after({broker::DeleteQueue{id}})) == nullptr);
+  }
+}
+
 TEST_CASE_FIXTURE(ReplicaFixture, "an unreachable node is dropped once, and resolved when it is reachable") {
   const CatalogActions lost = replica.set_peers(broker::testing::failed({kOther}));
   CHECK(find<DropPeer>(lost) != nullptr);

@@ -160,3 +160,19 @@ def test_revocation_names_the_cut_off_node(cluster):
         b.ctl("delete_user", "leaver", exit_code=75, output=f"unreachable: {a.name}.")
         assert [row["user"] for row in c.rows("list_users")] == ["guest"]
     wait_for(lambda: a.ctl_code("list_user_permissions", "leaver") == NO_SUCH_USER, 30, "the node deletes the user when it is back")
+
+
+def test_subscribers_reconnect_when_a_long_outage_has_cost_their_queues(cluster):
+    """A node that returns after net_ticktime closes the connections whose queues are gone, and no others."""
+    a, b, c = three_nodes(cluster, "net_ticktime = 2")
+    owner, subscriber, worker = (a.channel() for _ in range(3))
+    owner.call("queue.declare", queue="exclusive", exclusive=True)
+    for channel, queue in ((subscriber, "transient"), (worker, "durable")):
+        channel.call("queue.declare", queue=queue, durable=queue == "durable")
+        channel.consume(queue)
+    with cut((a, b), (a, c)):
+        wait_for(lambda: b.queues() == ["durable"], what="the majority deletes the node's transient queues")
+    for channel in (owner, subscriber):
+        assert "net_ticktime" in channel.connection.expect("connection.close", within=30).reply_text
+    confirming(a.channel()).publish_confirmed("durable", b"job")
+    worker.expect_bodies(b"job")
