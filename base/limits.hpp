@@ -92,7 +92,7 @@ inline constexpr std::int64_t kExpiryMsMax = 315'360'000'000;
 // total.
 inline constexpr std::size_t kOutputHighWaterBytes = 256 << 10;
 
-// When a session's unsent output exceeds this size, it stops reading from its socket. This is far above
+// When a session's unsent output, without deliveries, exceeds this size, it stops reading. This is far above
 // kOutputHighWaterBytes, because a client may write a lot before it reads, and blocking it would deadlock both. The
 // total is bounded by each vhost's share of the memory watermark, by kOutputInAlarmBytesMax during a memory alarm, and
 // by the send timeout, which closes connections that do not read.

@@ -26,6 +26,11 @@ constexpr amqp::MethodId kPublish = amqp::BasicPublish::id;
 constexpr std::uint64_t kBasicUnits = 5;
 constexpr std::uint64_t kDefinitionUnits = 1000;
 
+bool is_get(const DeferredMethod& method) {
+  const auto* payload = std::get_if<std::string>(&method);
+  return payload != nullptr && amqp::method_id(*payload) == amqp::BasicGet::id;
+}
+
 }  // namespace
 
 void Session::on_connection_frame(const amqp::Frame& frame, SessionContext& context) {
@@ -203,6 +208,10 @@ void Session::run_deferred(ChannelNumber number, SessionContext& context) {
       wants_turn_ = true;
       return;
     }
+    if (is_get(channel.deferred.front().command) && must_hold_gets(context)) {
+      holds_gets_ = true;
+      return;
+    }
     DeferredItem waiting = channel.deferred.pop_front();
     session_.deferred_bytes -= waiting.bytes;
     run_guarded(context, [&] {
@@ -213,6 +222,14 @@ void Session::run_deferred(ChannelNumber number, SessionContext& context) {
       finish_method(channel, on_publish(ctx, std::get<std::unique_ptr<IncomingPublish>>(waiting.command)), context);
     });
   }
+}
+
+void Session::release_gets() {
+  holds_gets_ = false;
+  for_each_channel([&](const Channel& channel) {
+    if (channel.awaiting == ChannelWait::none && !channel.deferred.empty()) session_.finish_later(channel.ref);
+  });
+  wants_turn_ = true;
 }
 
 void Session::resume_channel(Channel& channel, const MethodError& failure, SessionContext& context) {

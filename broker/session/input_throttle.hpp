@@ -32,10 +32,19 @@ class InputThrottle {
     return state == ConnectionState::running && frame.channel != 0 && frame.is(amqp::FrameType::method) &&
            frame.payload.size() >= amqp::kMethodHeadBytes && amqp::method_id(frame.payload) == amqp::BasicPublish::id;
   }
+  // Whether the client has so much unread output that its methods must wait, because they may add more.
+  static bool is_at_output_limit(const SessionState& session, const SessionContext& context) {
+    if (!has_long_output(session)) return false;
+    // Deliveries do not stop the input, or a worker that publishes before it reads again would deadlock.
+    const bool is_memory_short = (context.alarms & kMemoryAlarm) != 0;
+    const std::size_t own_max =
+        is_memory_short ? limits::kOutputInAlarmBytesMax : limits::kOutputBytesMax + session.delivery_bytes;
+    return session.pending_output_bytes() > own_max || exceeds_output_share(session, context);
+  }
   // Whether input must pause before the next frame of any type. A closing connection pauses only for its unsent output,
   // so that it can still receive the rest of the close handshake.
   bool must_pause(ConnectionState state, const SessionState& session, const SessionContext& context) const {
-    if (has_long_output(session) && is_at_output_limit(session, context)) [[unlikely]]
+    if (is_at_output_limit(session, context)) [[unlikely]]
       return true;
     if (state != ConnectionState::running) return false;
     if ((is_window_full_ && !has_hung_up_) || holds_bodies_ || session.wanted_shard) return true;
@@ -91,13 +100,6 @@ class InputThrottle {
   void on_close_sent() { is_blocked_ = holds_publish_ = holds_bodies_ = is_window_full_ = is_wait_reported_ = false; }
 
  private:
-  static bool is_at_output_limit(const SessionState& session, const SessionContext& context) {
-    const bool is_memory_short = (context.alarms & kMemoryAlarm) != 0;
-    // One large delivery must not stop the input, or a worker that publishes before it reads again would deadlock.
-    const std::size_t own_max =
-        is_memory_short ? limits::kOutputInAlarmBytesMax : limits::kOutputBytesMax + session.largest_body_bytes;
-    return session.pending_output_bytes() > own_max || exceeds_output_share(session, context);
-  }
   // The alarms that block the publishes of this connection.
   static std::uint8_t alarms_of(const SessionState& session, const SessionContext& context) {
     return context.alarms | (session.waits_for_disk ? kDiskAlarm : kNoAlarm);

@@ -229,6 +229,7 @@ void Session::on_sent(std::size_t bytes, SessionContext& context) {
   count_bytes(session_, {.send_oct = bytes, .send_cnt = 1}, context);
   session_.unsent_bytes -= bytes;
   session_.reply_bytes -= std::min(session_.reply_bytes, bytes);
+  session_.delivery_bytes -= std::min(session_.delivery_bytes, bytes);
   timers_.on_all_read();
   update_reading(context);
 }
@@ -245,6 +246,8 @@ void Session::on_output_taken(std::size_t bytes, const SessionContext& context) 
 
 void Session::end_step(SessionContext& context) {
   if (throttle_.is_paused()) update_reading(context);
+  if (holds_gets_ && !must_hold_gets(context)) [[unlikely]]
+    release_gets();
   if (session_.shortest_ack_limit_ms != UINT32_MAX) [[unlikely]]
     timers_.check_unacked_within(context.now.instant_ms, session_.shortest_ack_limit_ms);
   context.flushing_channels.swap(session_.unflushed_channels);

@@ -221,6 +221,12 @@ class Session {
   void on_closing_method(Channel& channel, amqp::MethodId id, SessionContext& context);
   void run_method(Channel& channel, std::string_view payload, SessionContext& context);
   void run_deferred(ChannelNumber number, SessionContext& context);
+  // Whether a deferred basic.get must wait for the client to read, like a method that is still in the socket.
+  bool must_hold_gets(const SessionContext& context) const {
+    return !session_.has_lost_socket && InputThrottle::is_at_output_limit(session_, context);
+  }
+  // Lets the channels run their deferred methods in the next turn.
+  void release_gets();
   void finish_method(Channel& channel, const MethodError& failure, SessionContext& context);
   void defer_method(Channel& channel, DeferredMethod command, std::size_t bytes, SessionContext& context);
   void resume_channel(Channel& channel, const MethodError& failure, SessionContext& context);
@@ -241,6 +247,7 @@ class Session {
   amqp::FrameReader reader_;
   ByteBuffer unprocessed_;  // unprocessed input: a part of the protocol header, or bytes received during a pause
   InputThrottle throttle_;
+  bool holds_gets_ = false;  // a channel has stopped before a deferred basic.get because of must_hold_gets()
   bool wants_turn_ = false;  // the work budget ran out, so take_turn() must continue the work
   bool wants_close_ = false;
   bool wants_abort_ = false;

@@ -78,8 +78,8 @@ struct SessionState {
 
   Output output;
   std::size_t reply_bytes = 0;  // the size of the direct reply-to messages in the output; all sent bytes are subtracted
-  std::uint32_t largest_body_bytes = 0;  // the size of the largest message body that was sent to the client
-  std::size_t unsent_bytes = 0;          // output that the driver has taken, but the socket has not accepted yet
+  std::size_t delivery_bytes = 0;  // the bodies of all basic.deliver methods in the output, counted like `reply_bytes`
+  std::size_t unsent_bytes = 0;    // output that the driver has taken, but the socket has not accepted yet
 
   WallMs connected_at_ms = 0;
   Tracked<SocketCounts> sockets;

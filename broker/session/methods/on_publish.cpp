@@ -465,7 +465,6 @@ void write_body(SessionState& session, ChannelNumber channel, const MessageRef& 
   constexpr std::uint32_t kCopiedBytesMax = 4096;
   const std::uint32_t frame_bytes = session.body_frame_bytes();
   const std::uint32_t total = message->body_bytes();
-  session.largest_body_bytes = std::max(session.largest_body_bytes, total);
   ByteBuffer& out = session.output.bytes();
   for (std::uint32_t first = 0; first < total; first += frame_bytes) {
     const std::uint32_t bytes = std::min(frame_bytes, total - first);

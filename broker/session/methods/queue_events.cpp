@@ -107,6 +107,7 @@ void write_delivery(MethodContext& ctx, ChannelConsumer& consumer, const Deliver
                        delivered_properties(ctx, message, delivery.counter_kind, delivery.counter),
                        message.body_bytes());
   write_body(ctx.session, channel.ref.number, delivery.message);
+  ctx.session.delivery_bytes += message.body_bytes();
   if (is_traced(ctx)) [[unlikely]]
     trace_delivery(ctx, message, delivery.queue.id, delivery.redelivered);
   consumer.unreported_bytes += delivery_window_bytes(message);
@@ -118,6 +119,7 @@ void on_direct_reply(MethodContext& ctx, DirectReply& reply) {
   Channel& channel = ctx.channel;
   if (!may_reach_reply_consumer(ctx, reply.secret, reply.vhost)) return;
   const Message& message = *reply.message;
+  ctx.session.delivery_bytes += message.body_bytes();
   ctx.session.reply_bytes = ctx.session.unread_reply_bytes() + message.footprint_bytes();
   amqp::append_deliver(ctx.session.output.bytes(), channel.ref.number, channel.reply_consumer->tag,
                        ++channel.delivery_tag, false, message.encoded_names(), message.properties(),

@@ -1,6 +1,7 @@
 """A client that holds too much memory is slowed down, and operators learn of every alarm and closure."""
 
 import contextlib
+import time
 
 import pytest
 
@@ -111,19 +112,39 @@ def test_unread_output_of_a_vhost_is_bounded(cluster):
     other.publish_confirmed(other.queue(), b"served")
 
 
-def test_a_large_unread_delivery_does_not_stop_the_input(cluster):
-    """A worker can publish a large result while its next large message is still unread."""
+def test_large_unread_deliveries_do_not_stop_the_input(cluster):
+    """A worker can publish a large result while the next large message of each of its consumers is still unread."""
     node = cluster.node("a").start()
     body = bytes(30 << 20)
     observer = confirming(node.channel())
-    for queue in ("in", "out"):
-        observer.queue(queue=queue)
-    observer.publish_confirmed("in", body)
+    observer.queue(queue="out")
     worker = node.channel()
-    worker.send("basic.consume", queue="in")
-    wait_for(lambda: observer.ready("in") == 0)
+    inputs = ("a", "b", "c")
+    for queue in inputs:
+        worker.queue(queue=queue)
+        worker.bind(queue, "amq.fanout", "")
+        worker.call("basic.consume", queue=queue)
+    observer.publish_confirmed("", body, exchange="amq.fanout")
+    assert [observer.ready(queue) for queue in inputs] == [0, 0, 0], "the messages that were not delivered"
     worker.publish("out", body)
     wait_for(lambda: observer.ready("out") == 1)
+
+
+def test_pipelined_gets_wait_until_the_client_reads(cluster):
+    """Gets that arrive in one packet stop at the limit on unread output, and continue when the client reads."""
+    node = cluster.node("a").start()
+    count, body = 100, bytes(1 << 20)
+    observer = confirming(node.channel())
+    observer.queue(queue="q")
+    for _ in range(count):
+        observer.publish_confirmed("q", body)
+    reader = node.channel()
+    reader.connection.send(method_bytes(reader.number, "basic.get", queue="q") * count)
+    wait_for(lambda: observer.ready("q") <= count - 16)
+    time.sleep(1)
+    assert observer.ready("q") > count // 2, "the messages that the node has not fetched"
+    for _ in range(count):
+        assert reader.expect("basic.get-ok").body == body
 
 
 def test_a_paused_consumer_resumes_when_the_alarm_ends(cluster):
