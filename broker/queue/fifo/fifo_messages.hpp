@@ -26,7 +26,8 @@ class FifoMessages final : public QueueMessages {
       : QueueMessages(ref),
         next_position_(first_position(ref.epoch)),
         ready_(settings.max_priority),
-        durable_(settings.durable) {}
+        durable_(settings.durable),
+        keeps_delivered_(settings.exclusive) {}
 
   ReadyMessages& ready() { return ready_; }
   const ReadyMessages& ready() const { return ready_; }
@@ -228,6 +229,9 @@ class FifoMessages final : public QueueMessages {
   Position repeated_end_ = 1;
   std::uint64_t memory_bytes_ = 0;  // footprints of the messages in memory, except for dead ones
   bool durable_;
+  // Whether unacked and dead messages stay in memory when a chunk that contains them has been written. True for an
+  // exclusive queue until memory is short, because its deletion loses the dead messages that are paged out.
+  bool keeps_delivered_;
   bool mirrored_ = false;  // whether the queue writes records for mirrors
   bool consumed_ = false;
   Demand demand_ = Demand::none;

@@ -131,7 +131,7 @@ void FifoMessages::on_chunk_written(Priority priority, Position chunk) {
   ready_.priority(priority).on_chunk_written(chunk);
   memory_bytes_ -= hot_before - ready_.priority(priority).in_memory().bytes;
   drop_stored(priority, chunk);
-  if (dead_ != nullptr) dead_->bodies().on_chunk_written(priority, chunk);
+  if (dead_ != nullptr && !keeps_delivered_) dead_->bodies().on_chunk_written(priority, chunk);
 }
 
 bool FifoMessages::request_chunks(const ReadAhead& ahead, std::vector<ChunkRequest>& loads) {

@@ -2,28 +2,37 @@
 
 import pathlib
 import re
+import time
 
 import pytest
 
 from tests.support.api import metric, single
 from tests.support.doctor import find
 from tests.support.tenant.products import MB, PATIENCE_S, call, confirming, count_of, publish
+from tests.support.unhealthy_disk import UnhealthyDisks
 from tests.support.waiting import wait_for
 
 COUNT, BODY = 500, bytes(100_000)  # many times what one step publishes
 
 
-def test_dead_letters_outlive_their_exclusive_queue(cluster):
+@pytest.mark.parametrize("fsync_ms", [0, 20, 50, 80])
+def test_dead_letters_outlive_their_exclusive_queue(cluster, fsync_ms):
+    """On a slow disk, the queue's tail may still be being paged out when it is delivered."""
+    disks = UnhealthyDisks(cluster.directory)
+    cluster.environment |= disks.environment
     node = cluster.node("a").start()
     node.declare(queue="dead", durable=True)
     channel = node.channel()
     to_dead = {"x-dead-letter-exchange": "", "x-dead-letter-routing-key": "dead"}
     call(channel, "queue.declare", queue="source", exclusive=True, arguments=to_dead)
+    disks.set(node.process.pid, fsync_ms)
     for _ in range(COUNT):
         channel.publish("source", BODY)
     call(channel, "basic.consume", queue="source")
     for _ in range(COUNT):
         channel.expect("basic.deliver")
+    disks.set(node.process.pid, 0)
+    time.sleep(4 * fsync_ms / 1000)
     # The node reads both methods at once.
     node.freeze()
     channel.send("basic.nack", delivery_tag=COUNT, multiple=True, requeue=False)
