@@ -57,7 +57,7 @@ void enqueue_added(const Rerouted& rerouted, std::uint64_t sequence, SessionCont
 void ProvisionalRoutes::add(ProvisionalRoute route) {
   route.counted_bytes = sizeof(ProvisionalRoute) + route.message->footprint_bytes() + route.vhost.size() +
                         route.reached.size() * sizeof(QueueId);
-  for (const std::string& key : route.extra_keys) route.counted_bytes += sizeof(key) + key.size();
+  for (const std::string& key : route.extra_keys) route.counted_bytes += sizeof(std::string) + key.size();
   route.counts_as_withheld = route.sequence != 0;
   bytes_counting(route) += route.counted_bytes;
   routes_.push_back(std::move(route));

@@ -1,24 +1,23 @@
-"""Runs clang-tidy with the checks of .clang-tidy on the sources of the programs, as the build compiles them."""
+"""Runs clang-tidy with the checks of .clang-tidy, and with the flags that the build uses."""
 
 import argparse
 import concurrent.futures
 import dataclasses
 import json
-import math
 import os
 import pathlib
 import re
-import resource
 import shlex
 import shutil
-import signal
 import subprocess
 import sys
+import tempfile
 
 from tests.support.paths import BUILD, ROOT
 from tests.tidy.modules import DIRECTORIES
 
 VERSIONS = ("clang-tidy-16", "clang-tidy-19", "clang-tidy-18")  # as in install.sh
+LAST_RELEASE = "6dee233f"  # the commit of version 0.6.0
 
 
 def clang_flags(command):
@@ -39,79 +38,86 @@ def clang_flags(command):
 @dataclasses.dataclass
 class Compilation:
     file: pathlib.Path  # a source, or a generated file of a unity build that includes several
+    target: str  # the library or program that it belongs to
     flags: list
     sources: list  # paths in the tree
 
 
 def compilations():
-    """Yields those of the build that have sources of a module."""
     for entry in json.loads((BUILD / "compile_commands.json").read_text()):
         file = pathlib.Path(entry["directory"], entry["file"]).resolve()
         is_unity = "-unity" in file.name
         names = re.findall(r"#include ?<(.*)>", file.read_text()) if is_unity else [file]
         paths = [pathlib.Path(os.path.relpath(BUILD / name, ROOT)) for name in names]
-        if sources := [str(path) for path in paths if path.parts[0] in DIRECTORIES and path.suffix == ".cpp"]:
-            yield Compilation(file, clang_flags(entry["command"]), sources)
+        if sources := [str(path) for path in paths if path.parts[0] in (*DIRECTORIES, "tests") and path.suffix == ".cpp"]:
+            yield Compilation(file, os.path.dirname(entry["output"]), clang_flags(entry["command"]), sources)
 
 
-def changed_files():
-    """Returns what the last commit and the working tree have changed. A header stands for the source of its name."""
-    done = subprocess.run(
-        ["git", "diff", "--name-only", "HEAD~"], cwd=ROOT, capture_output=True, text=True, check=False
-    )
-    if done.returncode != 0:
-        print("git knows no previous commit, so no source counts as changed")
-    return {name.replace(".hpp", ".cpp") for name in done.stdout.splitlines()}
+def new_files():
+    """Returns the C++ files that the last release did not have under any name, including uncommitted ones."""
+    commands = (["diff", "--name-only", "--diff-filter=A", "-M", "-l0", LAST_RELEASE], ["ls-files", "--others", "--exclude-standard"])
+    listed = [subprocess.check_output(["git", *command, "--", "*.[ch]pp"], cwd=ROOT, text=True) for command in commands]
+    return "".join(listed).splitlines()
 
 
-def is_clean(path, flags, cpu_seconds=None):
-    """Prints the findings. Returns None if the CPU time was too short."""
+def by_target(paths, compiled):
+    """Returns, for each target, one of its compilations and those of the paths that can be compiled like it.
+
+    A file that the build does not compile, such as a header, goes with the source whose path is most similar.
+    """
+    sources = {source: compilation for compilation in compiled for source in compilation.sources}
+    groups = {}
+    for path in paths:
+        nearest = path if path in sources else max(sources, key=lambda source: len(os.path.commonprefix([source, path])))
+        groups.setdefault(sources[nearest].target, (sources[nearest], []))[1].append(path)
+    return groups.values()
+
+
+def is_clean(file, flags):
+    """Prints the findings."""
     program = next(filter(shutil.which, VERSIONS), "clang-tidy")
-    limit = ["prlimit", f"--cpu={math.ceil(cpu_seconds)}"] if cpu_seconds else []
-    command = [*limit, program, "--quiet", f"--config-file={ROOT}/.clang-tidy", ROOT / path, "--", *flags]
+    command = [program, "--quiet", f"--config-file={ROOT}/.clang-tidy", file, "--", *flags]
     done = subprocess.run(command, cwd=BUILD, capture_output=True, text=True, check=False)
-    if cpu_seconds and done.returncode == -signal.SIGKILL:
-        return None
     if done.returncode != 0:
         reason = next((line for line in done.stdout.splitlines() if "error: " in line), f"exit code {done.returncode}")
-        print(f"FAIL {path}: {reason}\n{done.stdout}{done.stderr}", flush=True)
+        print(f"FAIL {file.name}: {reason}\n{done.stdout}{done.stderr}", flush=True)
     return done.returncode == 0
 
 
-def check_within(files, cpu_seconds):
-    """Checks one file after the other, until the CPU time is used up."""
-    for path, flags in files.items():
-        usage = resource.getrusage(resource.RUSAGE_CHILDREN)
-        left = cpu_seconds - usage.ru_utime - usage.ru_stime
-        if left <= 0 or (result := is_clean(path, flags, left)) is None:
-            return
-        yield result
+def are_clean(files):
+    """Checks the keys of `files`, whose values are their flags."""
+    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+        return all(list(pool.map(is_clean, files, files.values())))
+
+
+def check_paths(paths, compiled):
+    """Checks the files of each target together, because parsing the headers takes most of the time."""
+    with tempfile.TemporaryDirectory() as directory:
+        files = {}
+        for compilation, members in by_target(paths, compiled):
+            file = pathlib.Path(directory, compilation.target.replace("/", "-") + ".cpp")
+            file.write_text("".join(f"#include <{ROOT / path}>\n" for path in members))
+            files[file] = compilation.flags
+        return are_clean(files)
 
 
 def main():
     parser = argparse.ArgumentParser(prog="python3 -m tests.tidy.clang_tidy", description=__doc__)
-    parser.add_argument("files", nargs="*", help="paths in the tree (default: all sources)")
-    parser.add_argument("--changed", action="store_true", help="the files of the last commit and the working tree")
-    parser.add_argument("--cpu-seconds", type=int, help="leave out the files that remain after this CPU time")
+    parser.add_argument("files", nargs="*", help="paths in the tree (default: all sources of the programs)")
+    parser.add_argument("--new", action="store_true", help="the files that are new since the last release, tests included")
     options = parser.parse_args()
     compiled = list(compilations())
-    sources = {path: compilation.flags for compilation in compiled for path in compilation.sources}
-    if not sources:
+    if not compiled:
         parser.error(f"{BUILD} compiles no source of {ROOT}")
-    if unknown := set(options.files) - sources.keys():
-        parser.error(f"{BUILD} does not compile {', '.join(sorted(unknown))}")
-    if options.files or options.changed:
-        chosen = options.files or changed_files()
-        files = {path: flags for path, flags in sources.items() if path in chosen}
+    if options.files or options.new:
+        paths = options.files or new_files()
+        is_passed = check_paths(paths, compiled)
     else:
-        files = {compilation.file: compilation.flags for compilation in compiled}  # parses the headers less often
-    if options.cpu_seconds:
-        results = list(check_within(files, options.cpu_seconds))
-    else:
-        with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-            results = list(pool.map(is_clean, files, files.values()))
-    print(f"clang-tidy has checked {len(results)} of {len(files)} files")
-    return 0 if all(results) else 1
+        programs = [one for one in compiled if not one.sources[0].startswith("tests/")]
+        paths = [source for one in programs for source in one.sources]
+        is_passed = are_clean({one.file: one.flags for one in programs})
+    print(f"clang-tidy has checked {len(paths)} files")
+    return 0 if is_passed else 1
 
 
 if __name__ == "__main__":
