@@ -115,6 +115,10 @@ inline constexpr Feature kPolicyAuthors = {
 inline constexpr Feature kQueueControls = {
     "queue_controls", 4, "update_queue, pause_queue, x-delivery-rate, and delivery limits on classic queues"};
 
+// Without this feature, the later of two simultaneous requests to create a user replaces the password of the first.
+inline constexpr Feature kCheckedUserCreation = {"checked_user_creation", 4,
+                                                 "of simultaneous requests to create a user, only one succeeds"};
+
 // All features, as list_feature_flags shows them. The rows without a named constant are always enabled, because every
 // peer supports them (kOldestPeerLevel).
 inline constexpr Feature kFeatures[] = {
@@ -148,6 +152,7 @@ inline constexpr Feature kFeatures[] = {
     kEncryptedPeers,
     kPolicyAuthors,
     kQueueControls,
+    kCheckedUserCreation,
 };
 
 // Returns the error message for a node whose feature level is below the committed one, with a suggested fix. `node` is

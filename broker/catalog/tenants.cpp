@@ -156,6 +156,12 @@ Tenants::ApplyResult Tenants::put_user(UserDefinition wanted) {
   return applied;
 }
 
+Tenants::ApplyResult Tenants::execute(const PutUser& command) {
+  if (command.must_be_new && user(command.user.name) != nullptr)
+    return precondition_failed("User \"" + command.user.name + "\" already exists");
+  return put_user(command.user);
+}
+
 Tenants::ApplyResult Tenants::execute(const DeleteUser& command) {
   CatalogChanges applied;
   if (users_.erase(command.name) == 0) return applied;

@@ -73,7 +73,7 @@ class Tenants {
   // Removes a vhost. Requires: it contains no exchanges or queues.
   void remove(VhostRecord& vhost, std::vector<Change>& changes);
 
-  ApplyResult execute(const PutUser& command) { return put_user(command.user); }
+  ApplyResult execute(const PutUser& command);
   ApplyResult execute(const SetUserTags& command);
   ApplyResult execute(const SetPassword& command);
   ApplyResult execute(const DeleteUser& command);

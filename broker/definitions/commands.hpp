@@ -35,6 +35,7 @@ struct DeleteVhost {
 // Creates a user, or changes password and tags of an existing one. Its limits stay; those in the command are ignored.
 struct PutUser {
   UserDefinition user;
+  bool must_be_new = false;  // fail if the user exists (feature kCheckedUserCreation)
 };
 
 // Changes the password of an existing user.

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/base64.hpp"
+#include "base/features.hpp"
 #include "base/limits.hpp"
 #include "base/password.hpp"
 #include "manage/access/access_rows.hpp"
@@ -35,7 +36,8 @@ RequestStep add_user(const JsonMap& arguments, const AdminContext& context) {
     return refuse("the password is not a valid hash; generate one with hash_password", kDataError, "bad_argument");
   if (auto reason = is_hash ? std::nullopt : context.rules.passwords.check(password))
     return refuse(*std::move(reason), kDataError, "bad_argument");
-  return propose(broker::PutUser{{name, is_hash ? std::string(password) : hash_password(password, context.salt), {}}},
+  broker::UserDefinition user{name, is_hash ? std::string(password) : hash_password(password, context.salt), {}};
+  return propose(broker::PutUser{std::move(user), context.catalog.has_feature(kCheckedUserCreation)},
                  "Done. Don't forget to grant the user permissions to some virtual hosts! See 'warrenctl help "
                  "set_permissions' to learn more.");
 }
@@ -143,7 +145,7 @@ RequestStep put_user(const JsonMap& arguments, const AdminContext& context) {
   const bool is_new = user_in(arguments, context) == nullptr;
   if (arguments.contains("limits") || (is_new && arguments.contains("permissions")))
     return NodeCommandStep{ImportFile{to_json(user_definitions(arguments, user, is_new)), {}, context.salt}};
-  return propose(broker::PutUser{std::move(user)});
+  return propose(broker::PutUser{std::move(user), is_new && context.catalog.has_feature(kCheckedUserCreation)});
 }
 
 bool user_exists(const JsonMap& path, const broker::Catalog& catalog) {

@@ -160,20 +160,6 @@ void NodeAdmin::on_replies(std::vector<cluster::AdminReply>& replies) {
 }
 
 void NodeAdmin::on(manage::ChangeCatalog& request, Requester& from) {
-  // PutUser also replaces a user, so the second of two requests to create one would change the first one's password.
-  const auto* put = std::get_if<broker::PutUser>(&request.command);
-  if (put != nullptr && catalog().find_user(put->user.name) == nullptr) {
-    if (!users_being_added_.insert(put->user.name).second)
-      return from.answer(
-          manage::AdminError{fmt::format("User \"{}\" is being created by another request", put->user.name),
-                             manage::kSoftware,
-                             "user_already_exists",
-                             {}});
-    from.answer = [this, name = put->user.name, answer = std::move(from.answer)](manage::NodeReply reply) {
-      users_being_added_.erase(name);
-      answer(std::move(reply));
-    };
-  }
   propose(hold(std::move(from)), std::move(request.command));
 }
 

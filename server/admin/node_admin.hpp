@@ -8,7 +8,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -206,7 +205,6 @@ class NodeAdmin {
   LinkDriver links_;
   std::uint64_t last_id_ = 0;
   std::map<std::uint64_t, Requester> pending_replies_;
-  std::set<std::string> users_being_added_;  // the users that pending requests to this node create
   std::map<std::uint64_t, PendingListing> pending_listings_;
   cluster::MembershipOperations operations_;
   std::optional<cluster::ForcedBoot> forced_boot_;  // the running force_boot; nullopt if there is none

@@ -29,6 +29,7 @@ void fields(IsCommand<PutUser> auto& command, auto& visit) {
   visit.name(1, command.user.name, kUserNameBytesMax);
   visit.text(2, command.user.password_hash);
   visit.tags(3, command.user.tags, limits::kUserTagsMax);
+  visit.flag(4, command.must_be_new);
 }
 
 void fields(IsCommand<DeleteUser> auto& command, auto& visit) { visit.name(1, command.name, kUserNameBytesMax); }

@@ -64,3 +64,12 @@ def test_simultaneous_requests_to_a_node_create_a_user_once(cluster):
             api.node.ctl("authenticate_user", name, passwords[statuses.index(201)])
     api.node.ctl("delete_user", "user0")
     api.node.ctl("add_user", "user0", "again")
+
+
+def test_simultaneous_commands_on_two_nodes_create_a_user_once(cluster):
+    nodes = cluster.form("disc", "disc")
+    with ThreadPoolExecutor(len(nodes)) as pool:
+        for name in (f"user{number}" for number in range(15)):
+            codes = list(pool.map(lambda node, name=name: node.ctl_code("add_user", name, node.short), nodes))
+            assert codes.count(0) == 1, f"the successful commands among the exit codes {codes}"
+            nodes[0].ctl("authenticate_user", name, nodes[codes.index(0)].short)
