@@ -23,6 +23,7 @@ struct DivergentRecord {
   Epoch last_epoch;
   std::vector<EpochSpan> epochs;
   bool is_new = false;
+  bool needs_same_vhost = false;
 
   template <class Self, class Visitor>
   static void fields(Self& self, Visitor& visit) {
@@ -32,6 +33,7 @@ struct DivergentRecord {
     visit.number(4, self.last_epoch.value);
     visit.records(5, self.epochs, broker::kGenerationsMax + 3);
     visit.flag(6, self.is_new);
+    visit.flag(7, self.needs_same_vhost);
   }
 };
 
@@ -123,24 +125,16 @@ bool is_whole_replica_divergent(const Divergence& found, const broker::QueueDefi
   return !will_be_compared && !is_founder(queue.owner, found, winner);
 }
 
-// Returns the name of the vhost in which to republish the divergent messages of `vhost`. If the winner has deleted it,
-// another tenant may get its name, so the messages wait for a name that an operator adds only to recover them. A queue
-// from before the split proves that the winner knew the vhost; without one, the vhost may be new on the losing side.
-std::string target_vhost(const Divergence& found, const broker::Catalog& former, const broker::VhostDefinition& vhost,
-                         const broker::Catalog& winner) {
-  if (winner.vhost(vhost.id) != nullptr) return vhost.name;
-  bool was_known = false;
-  former.for_each_queue_and_partition(
-      vhost.id, [&](const broker::QueueDefinition& queue) { was_known |= queue.ref.id <= found.last_shared_queue; });
-  if (!was_known) return vhost.name;
-  const std::string prefix = "deleted-" + std::to_string(vhost.id.value);
-  const std::string name = prefix + '-' + vhost.name;
-  return name.size() <= limits::kShortStringBytesMax ? name : prefix;
+// Whether the vhost was certainly created on the losing side, and its name is free. The winner has then either not
+// assigned its id yet, or given it to another name.
+bool is_unknown_to(const broker::Catalog& winner, const broker::VhostDefinition& vhost) {
+  return winner.find_vhost(vhost.name) == nullptr &&
+         (vhost.id > winner.counters().vhost || winner.vhost(vhost.id) != nullptr);
 }
 
 std::string encode_record(const DivergentQueue& queue) {
   return write_record(DivergentRecord{queue.definition.ref.id, queue.vhost, encode(queue.definition), queue.last_epoch,
-                                      queue.epochs, queue.is_new});
+                                      queue.epochs, queue.is_new, queue.needs_same_vhost});
 }
 
 std::string key_of(const DivergentQueue& queue) {
@@ -159,6 +153,14 @@ bool EpochSpan::contains(Epoch epoch) const {
 bool DivergentQueue::is_divergent(Position position) const {
   const Epoch epoch = broker::epoch_of(position);
   return is_new || std::ranges::any_of(epochs, [epoch](const EpochSpan& span) { return span.contains(epoch); });
+}
+
+std::string DivergentQueue::target_vhost(const broker::Catalog& catalog) const {
+  const broker::VhostDefinition* namesake = catalog.find_vhost(vhost);
+  if (!needs_same_vhost || (namesake != nullptr && namesake->id == definition.vhost)) return vhost;
+  const std::string prefix = "deleted-" + std::to_string(definition.vhost.value);
+  const std::string name = prefix + '-' + vhost;
+  return name.size() <= limits::kShortStringBytesMax ? name : prefix;
 }
 
 std::optional<DiscardedChanges> find_discarded_changes(const broker::CatalogCounters& former,
@@ -188,10 +190,10 @@ std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former,
   // The power loss may have taken the beginning of a generation of this node, too.
   if (last > known) found.own.push_back({known, last, broker::next_epoch_offset(counters.epoch_offset, self)});
   former.for_each_vhost([&](const broker::VhostDefinition& vhost) {
-    const std::string target = target_vhost(found, former, vhost, winner);
     former.for_each_queue_and_partition(vhost.id, [&](const broker::QueueDefinition& definition) {
       if (!definition.is_stored_on(self)) return;
-      DivergentQueue queue{target, definition, last, found.own};
+      DivergentQueue queue{vhost.name, definition, last, found.own};
+      queue.needs_same_vhost = !is_unknown_to(winner, vhost);
       const broker::QueueDefinition* there = winner.queue(definition.ref.id);
       const EpochSpan& common = found.shared.front();
       if (is_whole_replica_divergent(found, definition, there, winner, self)) {
@@ -221,7 +223,8 @@ std::optional<std::vector<DivergentQueue>> read_divergent_queues(const cluster::
     broker::QueueDefinition definition;
     if (!read_record(value, record) || !decode(record.definition, definition)) return std::nullopt;
     definition.ref.id = record.queue;
-    queues.push_back({record.vhost, std::move(definition), record.last_epoch, record.epochs, record.is_new, key});
+    queues.push_back({record.vhost, std::move(definition), record.last_epoch, record.epochs, record.is_new, key,
+                      record.needs_same_vhost});
   }
   return queues;
 }

@@ -48,8 +48,14 @@ struct DivergentQueue {
   // The key of this record in the store's catalog table. Records with different contents have different keys, so a
   // later record never overwrites an earlier one.
   std::string key = {};
+  // The messages may go only to the vhost with both the name `vhost` and the id in `definition`. False if the winner
+  // has never had that vhost, so that an operator must add it.
+  bool needs_same_vhost = false;
 
   bool is_divergent(Position position) const;
+  // Returns the name of the vhost in which to republish the messages. If their vhost is gone, another tenant may get
+  // its name, so they wait for a name that an operator adds only to recover them.
+  std::string target_vhost(const broker::Catalog& catalog) const;
 };
 
 // Describes the changes that a node discards when it follows another generation.

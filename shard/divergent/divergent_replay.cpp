@@ -109,7 +109,7 @@ void DivergentReplay::on_queue_changed(const broker::QueueDefinition& queue) {
   for (auto& [channel, replay] : replays_) {
     const HeldMessages& held = replay.held;
     if (held.obstacle != ReplayObstacle::no_queue || held.queue.definition.name != queue.name) continue;
-    const broker::VhostDefinition* vhost = catalog_.find_vhost(held.queue.vhost);
+    const broker::VhostDefinition* vhost = catalog_.find_vhost(held.queue.target_vhost(catalog_));
     if (vhost != nullptr && vhost->id == queue.vhost) schedule(channel, replay, 0);
   }
 }
@@ -142,10 +142,11 @@ Instant DivergentReplay::step(QueueReplay& replay, const Now& now, std::vector<b
   ConfirmedPublisher::EndedPublishes overdue = replay.publisher.take_sent_until(now.instant_ms - kConfirmTimeout_ms);
   const bool has_timed_out = !overdue.empty();
   on_ended(replay, std::move(overdue), now.instant_ms);
-  const broker::VhostDefinition* vhost = catalog_.find_vhost(held.queue.vhost);
+  const broker::VhostDefinition* vhost = catalog_.find_vhost(held.queue.target_vhost(catalog_));
   const broker::QueueDefinition* queue =
       vhost == nullptr ? nullptr : find_successor(catalog_, vhost->id, held.queue.definition);
   if (queue == nullptr) return on_missing_target(replay, now, effects);
+  replay.result.vhost = vhost->name;
   queue = &broker::partition_at(catalog_, *queue, held.queue.definition.partitioning->number);
   if (const broker::NodeDefinition* owner = catalog_.node(queue->owner)) replay.result.owner = owner->name;
   if (!catalog_.node_reachable(queue->owner)) {
@@ -172,7 +173,7 @@ Instant DivergentReplay::step(QueueReplay& replay, const Now& now, std::vector<b
 Instant DivergentReplay::on_missing_target(QueueReplay& replay, const Now& now, const HostEffects& effects) {
   HeldMessages& held = replay.held;
   const broker::QueueDefinition& former = held.queue.definition;
-  const broker::VhostDefinition* vhost = catalog_.find_vhost(held.queue.vhost);
+  const broker::VhostDefinition* vhost = catalog_.find_vhost(held.queue.target_vhost(catalog_));
   if (!former.survives_restart()) {
     removals_.record(broker::RemovalReason::divergent_discarded, former, held.queue.vhost, held.count);
     replay.result.lost += held.count;

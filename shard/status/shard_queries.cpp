@@ -89,11 +89,13 @@ std::vector<QueueId> queues_to_examine(const manage::ShardQuery& query, const br
   return found;
 }
 
-void examine_replays(const QueueHost& queues, std::string_view node, manage::ProblemList& problems) {
+void examine_replays(const QueueHost& queues, const broker::Catalog& catalog, std::string_view node,
+                     manage::ProblemList& problems) {
   queues.divergent().for_each([&](const HeldMessages& held) {
-    manage::find_replay_problems({node, held.queue.vhost, held.queue.definition.name, held.count, held.obstacle,
-                                  held.queue.definition.is_delayed()},
-                                 problems);
+    const std::string vhost = held.queue.target_vhost(catalog);
+    manage::find_replay_problems(
+        {node, vhost, held.queue.definition.name, held.count, held.obstacle, held.queue.definition.is_delayed()},
+        problems);
   });
 }
 
@@ -287,7 +289,7 @@ void ShardQueries::continue_listings(const broker::Catalog& catalog, const Queue
       manage::find_client_problems(sessions.counts(), catalog, listing.problems);
       manage::find_channel_memory_problems(sessions.connections(), sessions.vhost_channel_bytes_max(), catalog,
                                            sessions.node_name(), listing.problems);
-      examine_replays(queues, sessions.node_name(), listing.problems);
+      examine_replays(queues, catalog, sessions.node_name(), listing.problems);
       manage::find_removal_problems(queues.removals(), catalog, sessions.node_name(), listing.problems);
       report_memory_holders(listing, catalog, sessions);
     }

@@ -239,13 +239,32 @@ TEST_CASE_FIXTURE(ForkFixture, "the messages of a vhost that the winner has dele
   catalog.start_generation({kLocalNode, 77});
   declare_queue("later");
   peer.start_generation({kPeerNode, 88});
-  CHECK(follow_peer().at(0).vhost == "/");
+  const DivergentQueue waiting = follow_peer().at(0);
+  CHECK(waiting.target_vhost(peer) == "/");
   REQUIRE(peer.apply(broker::DeleteVhost{"/"}).ok());
   REQUIRE(peer.apply(broker::AddVhost{"/"}).ok());
-  const std::vector<DivergentQueue> found = follow_peer();
+  std::vector<DivergentQueue> found = follow_peer();
   REQUIRE(found.size() == 2);
+  found.push_back(waiting);
   for (const DivergentQueue& one : found)
-    CHECK(one.vhost == "deleted-" + std::to_string(catalog.find_vhost("/")->id.value) + "-/");
+    CHECK(one.target_vhost(peer) == "deleted-" + std::to_string(catalog.find_vhost("/")->id.value) + "-/");
+}
+
+TEST_CASE_FIXTURE(ForkFixture,
+                  "the messages of a vhost that the loser has created again do not go to its predecessor") {
+  catalog.start_generation({kLocalNode, 77});
+  peer.start_generation({kPeerNode, 88});
+  apply(broker::DeleteVhost{"/"});
+  apply(broker::AddVhost{"/"});
+  broker::QueueDefinition own;
+  own.vhost = catalog.find_vhost("/")->id;
+  own.name = "q";
+  own.durable = true;
+  own.owner = kLocalNode;
+  apply(broker::DeclareQueue{own});
+  CHECK(follow_peer().at(0).target_vhost(peer) == "deleted-" + std::to_string(own.vhost.value) + "-/");
+  REQUIRE(peer.apply(broker::DeleteVhost{"/"}).ok());
+  CHECK(follow_peer().at(0).target_vhost(peer) == "/");
 }
 
 }  // namespace warren::divergent_queue_test
