@@ -155,10 +155,23 @@ class Warren(Node):
         return output_of(self.programs / "warrenctl", "-n", self.name, *words, env=self.environment)
 
 
+PEER_VERSIONS = ("3.13.7", "4.2.5")
+
+
+def has_mirrors(version):
+    """RabbitMQ 4 has no classic mirrored queues."""
+    return version.startswith("3.")
+
+
 class RabbitMQ(Node):
     def __init__(self, features=(), first=None, version="3.13.7"):
         self.programs = CACHE / f"rabbitmq-{version}/bin"
+        self.has_mirrors = has_mirrors(version)
         super().__init__(features, first)
+
+    def mirror_all(self):
+        if self.has_mirrors:
+            super().mirror_all()
 
     def large_messages_settings(self):
         """The default of 3.13. That of 4.x is 16 MiB."""

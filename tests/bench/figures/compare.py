@@ -12,13 +12,15 @@ import subprocess
 import sys
 import time
 
-from tests.bench.figures.brokers import RabbitMQ, Warren
+from tests.bench.figures.brokers import PEER_VERSIONS, RabbitMQ, Warren, has_mirrors
 from tests.bench.figures.scenarios import SCENARIOS, machine_limit
 from tests.support.paths import ROOT
 
 SMALL_IS_GOOD = {"ns", "µs", "ms", "s", "KiB", "MB", "GiB"}
 # A measurement that takes this much longer than planned is not repeated.
 OVERRUN_MAX_S = 12
+NOT_MEASURED = "–"
+WITHOUT_MIRRORS = {f"RabbitMQ {version}" for version in PEER_VERSIONS if not has_mirrors(version)}
 LIMITS = {
     "log": "baseline: appending to a log with one fsync per 1,000 messages",
     "logs": "baseline: three logs on one disk, each with one fsync per 1,000 messages",
@@ -33,6 +35,8 @@ def show(value):
 
 
 def with_spread(figures):
+    if not figures:
+        return NOT_MEASURED
     median = statistics.median(figures)
     if len(figures) == 1:
         return f"{show(median)} (one run)"
@@ -52,8 +56,8 @@ def advantage(own, other, unit):
 
 def report(scenario, names, figures):
     own, *others = (figures[name] for name in names)
-    ratios = (advantage(own, other, scenario.unit) for other in others)
-    cells = [*(with_spread(figures[name]) for name in names), *map(show, ratios)]
+    ratios = (show(advantage(own, other, scenario.unit)) if other else NOT_MEASURED for other in others)
+    cells = [*(with_spread(figures[name]) for name in names), *ratios]
     print_row(scenario.meaning, scenario.unit, *cells)
     if scenario.limit:
         share = f"Warren reaches {100 * advantage(own, figures['limit'], scenario.unit):.0f} %"
@@ -67,7 +71,7 @@ def compare(scenario, nodes, options):
     for repetition in range(options.reps):
         # A broker that always ran behind the same one would inherit its dirty pages.
         for name in list(nodes)[:: -1 if repetition % 2 else 1]:
-            if name in slow:
+            if name in slow or (scenario.needs_mirrors and name in WITHOUT_MIRRORS):
                 continue
             with nodes[name]() as node:
                 deadline = time.monotonic() + options.seconds + OVERRUN_MAX_S
@@ -106,9 +110,9 @@ def main():
     brokers = {"Warren": functools.partial(Warren, shards=options.shards, has_affinity=not options.no_affinity)}
     if options.previous:
         brokers["previous"] = functools.partial(Warren, shards=options.shards, programs=options.previous.resolve())
-    if not options.no_peer:
-        subprocess.run([ROOT / "tests/differential/install.sh"], check=True)
-        brokers["RabbitMQ"] = RabbitMQ
+    for version in () if options.no_peer else PEER_VERSIONS:
+        subprocess.run([ROOT / "tests/differential/install.sh", version], check=True)
+        brokers[f"RabbitMQ {version}"] = functools.partial(RabbitMQ, version=version)
     columns = [*brokers, *(f"× {name}" for name in list(brokers)[1:])]
     print_row("benchmark", "unit", *columns)
     print_row("---", "---", *["---:"] * len(columns))

@@ -15,7 +15,7 @@ import subprocess
 import tempfile
 import typing
 
-from tests.bench.figures.brokers import RabbitMQ, Warren, three_nodes
+from tests.bench.figures.brokers import PEER_VERSIONS, RabbitMQ, Warren, three_nodes
 from tests.bench.figures.compare import print_row, show
 from tests.bench.figures.scenarios import QUORUM
 from tests.support.paths import ROOT
@@ -25,7 +25,6 @@ KIB, MIB = 1 << 10, 1 << 20
 CONFIRMS_IN_FLIGHT = 100
 BASE_LOAD = f"--persistent --durable --body 1024 --confirms {CONFIRMS_IN_FLIGHT} --acks 1 --prefetch 100 --backlog 2000"
 WARRENS = {"Warren, 1 shard": 1, "Warren, 4 shards": 4}
-PEER_VERSIONS = ("3.13.7", "4.2.5")
 # Throughput is measured over at least this many messages.
 MESSAGES_MIN = 12
 

@@ -42,6 +42,10 @@ class Scenario:
     is_fresh: bool = False  # each measurement needs a new process
     limit: str = ""  # the argument of bench-limits that measures what the machine can do
 
+    @property
+    def needs_mirrors(self):
+        return self.name.startswith("mirror")
+
 
 def load(key, arguments):
     """`key`: the path of the value in the result of warren-perf."""
