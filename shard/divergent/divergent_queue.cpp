@@ -83,6 +83,9 @@ Divergence compare_generations(const broker::CatalogCounters& former, Epoch last
     last = start->epoch;
     offset = start->epoch_offset;
   }
+  // The history records only the latest generations. If the other log shares one of these, it shares all earlier ones
+  // too, and has assigned none of their epochs since.
+  if (offset != 0 && !found.shared.empty()) offset = EpochSpan::kAnyOffset;
   // Every queue begins in epoch 1, even if it was declared in a later generation.
   found.shared.push_back({{}, std::max(last, Epoch(1)), offset});
   if (!found.other.empty())
@@ -147,7 +150,7 @@ std::string key_of(const DivergentQueue& queue) {
 }  // namespace
 
 bool EpochSpan::contains(Epoch epoch) const {
-  return epoch > after && epoch <= last && broker::offset_of(epoch) == offset;
+  return epoch > after && epoch <= last && (offset == kAnyOffset || broker::offset_of(epoch) == offset);
 }
 
 bool DivergentQueue::is_divergent(Position position) const {

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/ids.hpp"
+#include "broker/catalog/assignment/epoch_numbers.hpp"
 #include "broker/catalog/catalog.hpp"
 #include "broker/catalog/codec/catalog_image.hpp"
 #include "broker/catalog/codec/definition_writes.hpp"
@@ -24,6 +25,9 @@ namespace warren::shard {
 // the epoch numbers: for after = 1, last = 135 and offset = 2, the span contains 3, 69 and 135, but not 68, which
 // belongs to another generation.
 struct EpochSpan {
+  // Selects the epochs of all generations. No generation has this offset.
+  static constexpr std::uint64_t kAnyOffset = broker::kEpochStride;
+
   Epoch after;
   Epoch last;
   std::uint64_t offset = 0;

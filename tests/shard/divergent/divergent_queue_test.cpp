@@ -227,6 +227,20 @@ TEST_CASE_FIXTURE(ForkFixture, "an entry of the log that the winner has missed m
   for (const DivergentQueue& one : follow_peer()) CHECK(one.is_divergent(shared) == (one.definition.name == "later"));
 }
 
+TEST_CASE_FIXTURE(ForkFixture, "a whole replica includes the epochs of generations that are no longer recorded") {
+  std::vector<Position> shared;
+  for (std::uint64_t id = 100; id < 103 + broker::kGenerationsMax; ++id) {
+    shared.push_back(next_in(catalog));
+    catalog.start_generation({kLocalNode, id});
+  }
+  peer.reset();
+  image_of(catalog).restore(peer);
+  peer.start_generation({.founder = kPeerNode, .id = 88, .is_from_backup = true});
+  const DivergentQueue found = follow_peer().at(0);
+  for (const Position position : shared) CHECK(found.is_divergent(position));
+  CHECK_FALSE(found.is_divergent(next_in(peer)));
+}
+
 TEST_CASE_FIXTURE(ForkFixture, "messages of a generation whose beginning a power loss has taken are divergent") {
   broker::Catalog lost;
   image_of(catalog).restore(lost);
