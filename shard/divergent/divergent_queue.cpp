@@ -46,6 +46,7 @@ struct Divergence {
   Revision common_revision = {};       // this log's last revision of the last common generation
   // How the generations that only the other log has began, the latest first.
   std::vector<broker::GenerationStart> other = {};
+  bool is_pair = false;  // both catalogs list only two nodes; either side may have removed a third since the split
 
   // Whether the other log had missed entries of the common generation when it left it, as after force_boot.
   bool was_other_behind() const { return !other.empty() && common_revision > other.back().shared_revision(); }
@@ -106,8 +107,8 @@ bool is_founder(NodeId node, const Divergence& found, const broker::Catalog& win
 // Whether the winner may serve the queue from a replica that was deleted in a discarded generation, because the queue
 // moved away from that node. Neither node of a pair can take part in the other's generation without sharing it.
 bool may_use_deleted_replica(const Divergence& found, const broker::QueueDefinition& queue,
-                             const broker::QueueDefinition& there, const broker::Catalog& winner, NodeId self) {
-  if (found.own.empty() || there.owner == queue.owner || cluster::find_partner(winner, self)) return false;
+                             const broker::QueueDefinition& there, const broker::Catalog& winner) {
+  if (found.own.empty() || there.owner == queue.owner || found.is_pair) return false;
   // The founder has kept its replica. But after a change, it may have received the queue from a node that had none.
   return !is_founder(there.owner, found, winner) || there.history->changed_revision > found.other.back().revision;
 }
@@ -118,7 +119,7 @@ bool is_whole_replica_divergent(const Divergence& found, const broker::QueueDefi
   if (queue.ref.id > found.last_shared_queue) return true;
   if (there == nullptr && (!found.own.empty() || found.was_other_behind())) return true;
   if (found.was_other_behind() && queue.history->changed_revision > found.other.back().shared_revision()) return true;
-  if (there != nullptr && may_use_deleted_replica(found, queue, *there, winner, self)) return true;
+  if (there != nullptr && may_use_deleted_replica(found, queue, *there, winner)) return true;
   if (found.is_other_from_backup()) return there == nullptr || queue.mirrors_version != 0;
   // A majority confirms for a queue with members, so only its owner is sure to have every message. force_boot may have
   // made any member the only one. The others then join again, which overwrites their replicas.
@@ -190,6 +191,7 @@ std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former,
   if (lacks_counters && last > of_winner.generations.floor && broker::offset_of(last) == of_winner.epoch_offset)
     return queues;
   Divergence found = compare_generations(counters, last, of_winner.generations);
+  found.is_pair = cluster::find_partner(former, self) && cluster::find_partner(winner, self);
   // The power loss may have taken the beginning of a generation of this node, too.
   if (last > known) found.own.push_back({known, last, broker::next_epoch_offset(counters.epoch_offset, self)});
   former.for_each_vhost([&](const broker::VhostDefinition& vhost) {

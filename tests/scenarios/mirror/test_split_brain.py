@@ -132,6 +132,35 @@ def test_queue_that_moved_on_the_losing_side_keeps_its_messages(cluster):
     assert bodies_of(a, "m", len(BEFORE)) == BEFORE, "the messages"
 
 
+def test_moved_queue_keeps_its_messages_if_the_winner_has_shrunk_to_two_nodes(cluster):
+    """A queue moves on the losing side. Its former owner rejoins the winner first, hands over the empty queue, and is
+    removed. The node with the messages still republishes them."""
+    a, b, c = three_nodes(cluster, SHORT_WAIT)
+    b.declare(queue="m", durable=True)
+    fill(b, BEFORE)
+
+    def move_from_b(to):
+        policy(to, "nodes", names(b, to), ha_sync_mode="automatic")
+        await_mirrors(to, "b", to.short)
+        policy(to, "nodes", names(to), ha_sync_mode="automatic")
+        await_mirrors(to, to.short, "")
+
+    with cut((a, b), (a, c)):
+        with cut((b, c)):
+            for node in (c, a):
+                wait_for(lambda node=node: node.ctl_code("force_boot") == 0, what="force_boot is accepted")
+        cluster.await_running(b, c)
+        move_from_b(c)
+        a.declare(queue="used", durable=True)
+        c.stop()
+    cluster.await_running(a, b)
+    move_from_b(a)
+    b.stop()
+    a.ctl("forget_cluster_node", b.name, "--accept-loss")
+    cluster.await_running(a, c.start())
+    assert bodies_of(a, "m", len(BEFORE)) == BEFORE, "the messages"
+
+
 def test_restarted_ram_node_declares_a_deleted_queue_with_its_arguments(cluster):
     """A ram node that restarts during a split brain declares a queue that the winner lacks again, with its arguments."""
     disc, ram = pair(cluster, ram="b")
