@@ -123,8 +123,9 @@ bool is_whole_replica_divergent(const Divergence& found, const broker::QueueDefi
   if (found.is_other_from_backup()) return there == nullptr || queue.mirrors_version != 0;
   // A majority confirms for a queue with members, so only its owner is sure to have every message. force_boot may have
   // made any member the only one. The others then join again, which overwrites their replicas.
-  if (there == nullptr || !there->has_members() || there->history->last_split_epoch <= queue.history->last_split_epoch)
-    return false;
+  if (there == nullptr || !there->has_members()) return false;
+  // A generation of this log may have raised last_split_epoch too, so the comparison then proves nothing.
+  if (found.own.empty() && there->history->last_split_epoch <= queue.history->last_split_epoch) return false;
   const bool will_be_compared = there->is_stored_on(self) && !contains(there->group->joining, self);
   return !will_be_compared && !is_founder(queue.owner, found, winner);
 }

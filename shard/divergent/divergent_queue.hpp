@@ -44,7 +44,7 @@ struct EpochSpan {
 
 struct DivergentQueue {
   std::string vhost;
-  // The queue's definition in the discarded generation. find_divergent_queues() may change its owner.
+  // The queue's definition in the discarded generation.
   broker::QueueDefinition definition;
   Epoch last_epoch = {};               // the last epoch of the discarded generation
   std::vector<EpochSpan> epochs = {};  // the epochs whose messages are divergent

@@ -180,6 +180,31 @@ def test_restarted_ram_node_declares_a_deleted_queue_with_its_arguments(cluster)
     disc.declare(**declaration)
 
 
+def test_quorum_queue_keeps_its_messages_after_force_boot_on_both_sides(cluster):
+    """force_boot runs on a member that lacks the last messages of a quorum queue, and then on the queue's owner. The
+    owner loses, and republishes its whole replica."""
+    a, b, c = three_nodes(cluster, SHORT_WAIT)
+    b.declare(queue="q", durable=True, arguments={"x-queue-type": "quorum"})
+    fill(b, BEFORE, "q")
+    with cut((a, b), (a, c)):
+        fill(b, DURING, "q")
+        for node in (b, c):
+            node.kill()
+        b.launch().await_operators()
+        for node in (a, b):
+            wait_for(lambda node=node: node.ctl_code("force_boot") == 0, what="force_boot is accepted")
+        cluster.await_running(b, c.launch())
+        a.declare(queue="used", durable=True)
+    cluster.await_running(a, b, c)
+    channel, bodies = a.channel(), set()
+
+    def has_all():
+        bodies.update(message.body for message in iter(lambda: channel.get("q"), None))
+        return bodies == {*BEFORE, *DURING}
+
+    wait_for(has_all, what="all confirmed messages arrive")
+
+
 def test_messages_of_a_deleted_vhost_do_not_reach_a_new_vhost_of_its_name(cluster):
     """The loser's messages for a vhost that the winner has deleted wait for a vhost of another name, also after a restart.
     Those of a vhost that only the loser has added wait for that vhost."""
