@@ -146,6 +146,13 @@ void CatalogReplica::guard_kept_queues(CatalogActions& actions) {
 
 // ---- the changes of a command ----
 
+namespace {
+
+// Whether the queue's owner, on any node, deletes it when it gives up on the consumers of a cut-off node.
+bool ends_with_consumers(const broker::QueueDefinition& queue) { return queue.auto_delete && !queue.exclusive(); }
+
+}  // namespace
+
 AppliedCommand CatalogReplica::apply(const broker::Command& command) {
   CatalogActions actions;
   Result<broker::CatalogChanges, broker::ClientError> changes = apply_to_catalog(command, actions);
@@ -161,9 +168,12 @@ CloseSubscribers CatalogReplica::lost_queues(const broker::Command& command,
                                              const broker::CatalogChanges& applied) const {
   CloseSubscribers lost;
   const auto* down = std::get_if<broker::NodeDown>(&command);
-  if (down == nullptr || down->node != self_ || down->incarnation != incarnation_) return lost;
-  for (const broker::Change& change : applied.changes)
-    if (const auto* deleted = std::get_if<broker::QueueDeleted>(&change)) lost.add(deleted->queue);
+  const bool ends_self = down != nullptr && down->node == self_ && down->incarnation == incarnation_;
+  if (!ends_self && (!queues_run_ || is_registered())) return lost;
+  for (const broker::Change& change : applied.changes) {
+    const auto* deleted = std::get_if<broker::QueueDeleted>(&change);
+    if (deleted != nullptr && (ends_self || ends_with_consumers(deleted->queue))) lost.add(deleted->queue);
+  }
   return lost;
 }
 
@@ -384,7 +394,8 @@ CatalogReplica::Former CatalogReplica::describe() const {
   catalog_.for_each_node([&](const broker::NodeDefinition& node) { former.nodes.push_back(node); });
   for (const QueueOwnership& owned : former.queues) {
     const broker::QueueDefinition& queue = *catalog_.queue(owned.queue.id);
-    if (queue.owner == self_ && !queue.survives_restart()) former.transient_queues.push_back(queue);
+    if ((queue.owner == self_ && !queue.survives_restart()) || ends_with_consumers(queue))
+      former.transient_queues.push_back(queue);
   }
   return former;
 }

@@ -206,7 +206,7 @@ class CatalogReplica {
     std::vector<broker::NodeDefinition> nodes;
     std::vector<std::uint64_t> generations;
     NodeId partner;
-    std::vector<broker::QueueDefinition> transient_queues;  // this node's queues that end with its process
+    std::vector<broker::QueueDefinition> transient_queues;  // queues that an outage of this node can end
   };
 
   // Whether the catalog says that this process is up.

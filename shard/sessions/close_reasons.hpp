@@ -14,7 +14,7 @@ inline constexpr const char* kMaintenanceReason = "Node was put into maintenance
 inline constexpr const char* kSplitLostReason =
     "this node has rejoined its cluster after a network partition, and discarded its own definitions";
 inline constexpr const char* kQueuesLostReason =
-    "this node was cut off for longer than net_ticktime, so the cluster has deleted its exclusive and transient queues";
+    "this node was cut off for longer than net_ticktime, so the cluster has deleted a queue of this connection";
 inline constexpr const char* kNodeRemovedReason = "this node was removed from its cluster";
 inline constexpr const char* kIncompleteTooLargeReason =
     "incomplete messages on this connection use too much memory; finish sending each large message before starting the "

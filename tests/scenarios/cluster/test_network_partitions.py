@@ -176,3 +176,18 @@ def test_subscribers_reconnect_when_a_long_outage_has_cost_their_queues(cluster)
         assert "net_ticktime" in channel.connection.expect("connection.close", within=30).reply_text
     confirming(a.channel()).publish_confirmed("durable", b"job")
     worker.expect_bodies(b"job")
+
+
+@pytest.mark.parametrize("queue", ["mirrored", "remote"])
+def test_subscribers_reconnect_when_an_outage_has_auto_deleted_their_queue(cluster, queue):
+    """The majority deletes an auto-delete queue whose only consumer is cut off. That consumer's node closes it."""
+    a, b, c = three_nodes(cluster, "net_ticktime = 2")
+    b.ctl("set_policy", "ha", "^mirrored$", '{"ha-mode":"all"}')
+    (a if queue == "mirrored" else b).declare(queue=queue, auto_delete=True)
+    subscriber = a.channel()
+    subscriber.consume(queue)
+    if queue == "mirrored":
+        wait_for(lambda: len(b.rows("list_queues", "synchronised_slave_pids")[0]["synchronised_slave_pids"]) == 2)
+    with cut((a, b), (a, c)):
+        wait_for(lambda: b.queues() == [], what="the majority deletes the queue")
+    assert "net_ticktime" in subscriber.connection.expect("connection.close", within=10).reply_text
