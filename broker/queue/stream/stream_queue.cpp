@@ -17,10 +17,14 @@ std::uint64_t owner_nonce(QueueRef ref, const Now& now) {
 }
 
 // A stream stores no state per message, so a possible duplicate carries its flag in a header.
-MessageRef with_redelivered_header(const Message& message) {
-  ByteBuffer properties;
-  amqp::copy_with_header(message.properties(), "x-redelivered", 1, properties);
-  return derive_message(message.exchange(), message.routing_key(), properties.view(), message, message.traits());
+MessageRef with_redelivered_header(MessageRef message) {
+  Result<amqp::Properties, amqp::DecodeError> properties = amqp::decode_properties(message->properties());
+  if (!properties) return message;
+  properties->has_headers = true;
+  properties->headers.set("x-redelivered", true);
+  ByteBuffer encoded;
+  amqp::encode_properties(*properties, encoded);
+  return derive_message(message->exchange(), message->routing_key(), encoded.view(), *message, message->traits());
 }
 
 }  // namespace
@@ -47,7 +51,7 @@ void StreamQueue::append(Enqueue& enqueue, const Now& now, QueueEffects& effects
   }
   confirms_.accept(enqueue, log_.is_recorded());
   effects.count(&MessageCounts::publish);
-  if (enqueue.redelivered) enqueue.message = with_redelivered_header(*enqueue.message);
+  if (enqueue.redelivered) enqueue.message = with_redelivered_header(std::move(enqueue.message));
   log_.append(std::move(enqueue.message), wal_bypass_for(enqueue), now, effects);
   retention_.on_appended(now);
 }
