@@ -46,7 +46,8 @@ def test_pages_add_up_to_the_whole_list(cluster):
     orders = ("", "&sort=name", "&sort=name&sort_reverse=true", "&sort=vhost&sort_reverse=true", "&sort=type", "&sort=number")
 
     def keys(objects):
-        return [(one.get("vhost"), one["name"], sorted(one)) for one in objects]
+        # A channel can become idle between two requests.
+        return [(one.get("vhost"), one["name"], sorted(one.keys() - {"idle_since"})) for one in objects]
 
     for api in (admin, Api(nodes[0], "limited:limited")):
         for subject in ("exchanges", "exchanges/a", "vhosts", "connections", "channels"):
