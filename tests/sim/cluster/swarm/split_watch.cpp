@@ -229,6 +229,8 @@ void SplitWatch::check_discarded(const Member& member, ShardIndex index, const b
     if (held.count == 0 || !is_of_this_split || shard.catalog().queue(queue.ref.id) == nullptr) return;
     // An operator may have forced a quorum queue to continue on a member that lacked older messages.
     if (is_forced && queue.has_members()) return;
+    // With a third node, the winner's owner may have joined the losing side, and deleted its replica there.
+    if (shard.catalog().node_count() > 2 && shard.catalog().queue(queue.ref.id)->owner != queue.owner) return;
     if (broker::epoch_of(held.messages.positions().ranges().front().first) <= former.floor)
       sim_.fail("an ordinary split brings back no older message", "{} republishes some of {}", member.identity.name,
                 queue.name);
