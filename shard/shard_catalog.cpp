@@ -125,7 +125,8 @@ void Shard::execute(const ChangeOwners& action) {
   if (!uncertain.empty()) sessions_.notify(broker::MovesMissed{uncertain});
   release_barriers();
   dead_letters.on_owner_changes(moves, false);
-  for (const broker::OwnerChanged& move : moves) resender_.on_owner_changed(move.queue, now_.instant_ms);
+  for (const broker::OwnerChanged& move : moves)
+    if (!order_barriers_.awaits_publishes(move.queue)) resender_.on_owner_changed(move.queue, now_.instant_ms);
   sessions_.follow_owners(moves, forwarded);
   flow_.check_paused_publishers();
 }

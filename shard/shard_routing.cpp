@@ -238,6 +238,7 @@ void Shard::send_probe(const OrderBarriers::Probe& probe) {
 
 void Shard::release_barriers() {
   for (const broker::RouteAbandoned& route : order_barriers_.take_abandoned()) sessions_.notify(route);
+  for (const QueueId queue : order_barriers_.take_resendable()) resender_.on_owner_changed(queue, now_.instant_ms);
   std::vector<broker::AddressedCommand> released = order_barriers_.take_released();
   sessions_.on_commands_inserted(released.size());
   pending_.outgoing_commands.insert(pending_.outgoing_commands.begin(), std::make_move_iterator(released.begin()),

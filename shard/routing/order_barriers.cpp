@@ -142,6 +142,7 @@ void OrderBarriers::finish(std::map<QueueId, Hold>::iterator barrier) {
     held_bytes_ -= bytes_of(addressed);
     released_.push_back(std::move(addressed));
   }
+  if (barrier->second.has_publishes) resendable_.push_back(barrier->first);
   barriers_.erase(barrier);
 }
 

@@ -58,6 +58,11 @@ class OrderBarriers {
                                     const ShardSender& sender, bool has_publishes, Instant now);
 
   bool idle() const { return barriers_.empty(); }
+  // Whether the queue has a barrier that waits for unnumbered publishes. Resent publishes must not pass these either.
+  bool awaits_publishes(QueueId queue) const {
+    const auto barrier = barriers_.find(queue);
+    return barrier != barriers_.end() && barrier->second.has_publishes;
+  }
   // Holds the command if it must wait behind a barrier, and returns whether it did.
   bool hold(broker::AddressedCommand& addressed);
   // Handles the reply to a Barrier, and releases the commands that waited for it. `exists`: the queue is still in the
@@ -80,6 +85,8 @@ class OrderBarriers {
   Instant deadline() const;
   // Returns the abandoned routes. Sessions must learn of them before they receive any answer to the released commands.
   std::vector<broker::RouteAbandoned> take_abandoned() { return std::exchange(abandoned_, {}); }
+  // Returns the queues for which awaits_publishes() has become false. Their resends come before the released commands.
+  std::vector<QueueId> take_resendable() { return std::exchange(resendable_, {}); }
   // Returns the released commands in order. They are older than all pending commands, and must be delivered first.
   std::vector<broker::AddressedCommand> take_released();
   // Whether the queue's publishers must wait, because the queue has a barrier and the held commands are too large.
@@ -113,6 +120,7 @@ class OrderBarriers {
   Instant first_deadline_ms_ = kNever;  // lower bound for the deadlines of all barriers
   std::vector<broker::AddressedCommand> released_;
   std::vector<broker::RouteAbandoned> abandoned_;
+  std::vector<QueueId> resendable_;
   std::size_t held_bytes_ = 0;
   std::map<NodeId, Instant> forwarding_until_;
 };

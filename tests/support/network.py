@@ -105,3 +105,12 @@ def cut(*pairs, both_ways=True):
     yield
     for space, host in ways:
         ip("-n", space, "route", "del", "blackhole", f"{host}/32")
+
+
+@contextlib.contextmanager
+def dropping_large_packets(node):
+    """Silently drops the packets of more than 1,000 bytes to and from the node. That stalls only their connections."""
+    port = node.space.replace("x", "h")
+    ip("link", "set", port, "mtu", "1000")
+    yield
+    ip("link", "set", port, "mtu", "1500")

@@ -8,7 +8,8 @@ import pytest
 from tests.support.amqp.expectations import Timeout
 from tests.support.clients import DOWN, PERSISTENT, Traffic, accepted, confirming, expect_406_at_once
 from tests.support.cluster import NO_MAJORITY, SHORT_WAIT
-from tests.support.network import NamespacedNode, Network, cut, three_nodes
+from tests.support.mirrored import await_mirrors, await_owner, drained, names, policy
+from tests.support.network import NamespacedNode, Network, cut, dropping_large_packets, three_nodes
 from tests.support.speed import check_speed
 from tests.support.waiting import wait_for
 
@@ -174,7 +175,7 @@ def test_subscribers_reconnect_when_a_long_outage_has_cost_their_queues(cluster)
         wait_for(lambda: b.queues() == ["durable"], what="the majority deletes the node's transient queues")
     for channel in (owner, subscriber):
         assert "net_ticktime" in channel.connection.expect("connection.close", within=30).reply_text
-    confirming(a.channel()).publish_confirmed("durable", b"job")
+    confirming(a.await_serving().channel()).publish_confirmed("durable", b"job")
     worker.expect_bodies(b"job")
 
 
@@ -191,3 +192,20 @@ def test_subscribers_reconnect_when_an_outage_has_auto_deleted_their_queue(clust
     with cut((a, b), (a, c)):
         wait_for(lambda: b.queues() == [], what="the majority deletes the queue")
     assert "net_ticktime" in subscriber.connection.expect("connection.close", within=10).reply_text
+
+
+def test_a_resent_publish_does_not_overtake_one_from_before_the_queue_had_mirrors(cluster):
+    """A publish is stuck on its way to the owner while the queue gets a mirror, a second publish, and a new owner."""
+    a, b, c = three_nodes(cluster)
+    c.declare(queue="m", durable=True)
+    channel, bodies = confirming(b.channel()), [b"warm-up", bytes(1100), b"later"]
+    channel.publish_confirmed("m", bodies[0])
+    with dropping_large_packets(c):
+        channel.publish("m", bodies[1])
+        policy(a, "nodes", names(a, c), ha_sync_mode="automatic")
+        await_mirrors(a, "c", "a")
+        channel.publish("m", bodies[2])
+        a.ctl("transfer_queue", "m", a.name)
+        await_owner(a, a)
+    wait_for(lambda: a.channel().ready("m") == len(bodies), 30, "all publishes arrive")
+    assert drained(a) == bodies

@@ -45,6 +45,17 @@ using Keys = std::vector<std::string>;
 
 }  // namespace
 
+TEST_CASE_FIXTURE(BarriersFixture, "resends wait only for a barrier behind unnumbered publishes") {
+  for (const bool has_publishes : {false, true}) {
+    barriers.start(kNewEpoch, kOwner, kRoute, has_publishes, 0);
+    CHECK(barriers.awaits_publishes(kNewEpoch.id) == has_publishes);
+    CHECK(barriers.take_resendable().empty());
+    reply(kNewEpoch);
+    CHECK_FALSE(barriers.awaits_publishes(kNewEpoch.id));
+    CHECK(barriers.take_resendable() == std::vector<QueueId>(has_publishes ? 1 : 0, kNewEpoch.id));
+  }
+}
+
 TEST_CASE_FIXTURE(BarriersFixture, "commands for a queue that has moved wait for earlier ones") {
   CHECK_FALSE(send("early"));
   CHECK(barriers.start(kOldEpoch, kOwner, kRoute, true, 0) == kRoute);
