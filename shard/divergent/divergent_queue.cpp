@@ -130,11 +130,15 @@ bool is_whole_replica_divergent(const Divergence& found, const broker::QueueDefi
   return !will_be_compared && !is_founder(queue.owner, found, winner);
 }
 
-// Whether the vhost was certainly created on the losing side, and its name is free. The winner has then either not
-// assigned its id yet, or given it to another name.
-bool is_unknown_to(const broker::Catalog& winner, const broker::VhostDefinition& vhost) {
-  return winner.find_vhost(vhost.name) == nullptr &&
-         (vhost.id > winner.counters().vhost || winner.vhost(vhost.id) != nullptr);
+// Whether the vhost seems to be new on the losing side, and its name is free. A queue from before the split proves that
+// the winner has known the vhost.
+bool seems_new(const Divergence& found, const broker::Catalog& former, const broker::VhostDefinition& vhost,
+               const broker::Catalog& winner) {
+  if (winner.find_vhost(vhost.name) != nullptr) return false;
+  bool was_known = false;
+  former.for_each_queue_and_partition(
+      vhost.id, [&](const broker::QueueDefinition& queue) { was_known |= queue.ref.id <= found.last_shared_queue; });
+  return !was_known;
 }
 
 std::string encode_record(const DivergentQueue& queue) {
@@ -196,10 +200,11 @@ std::vector<DivergentQueue> find_divergent_queues(const broker::Catalog& former,
   // The power loss may have taken the beginning of a generation of this node, too.
   if (last > known) found.own.push_back({known, last, broker::next_epoch_offset(counters.epoch_offset, self)});
   former.for_each_vhost([&](const broker::VhostDefinition& vhost) {
+    const bool is_new_vhost = seems_new(found, former, vhost, winner);
     former.for_each_queue_and_partition(vhost.id, [&](const broker::QueueDefinition& definition) {
       if (!definition.is_stored_on(self)) return;
       DivergentQueue queue{vhost.name, definition, last, found.own};
-      queue.needs_same_vhost = !is_unknown_to(winner, vhost);
+      queue.needs_same_vhost = !is_new_vhost;
       const broker::QueueDefinition* there = winner.queue(definition.ref.id);
       const EpochSpan& common = found.shared.front();
       if (is_whole_replica_divergent(found, definition, there, winner, self)) {
