@@ -128,7 +128,7 @@ def continuous():
         scenarios("administration", "install-web"),
         scenarios("auth", "install-auth", "install-web", options=f"--ignore {KEYCLOAK}"),
         scenarios("web", "install-web", "build-tools"),
-        Step("clang-tidy-new", f"{CLANG_TIDY} --new", "compute", ("install-clang-tidy", "build")),
+        Step("clang-tidy-new", f"{CLANG_TIDY} --new", "compute", ("install-clang-tidy", "build"), limit_s=3600),
         Step("allocations", "build/release/tests/bench/bench-stages --allocations", "compute", ("build-tools",), tests=1),
         # A few long random runs would take most of the time.
         units("units-asan", "asan", "build-asan", only="--test-suite-exclude=long"),
