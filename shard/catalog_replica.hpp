@@ -110,8 +110,8 @@ struct UpdatePartitions {
 struct CloseSessions {
   std::string reason;
 };
-// Closes the connections that own or consume from queues that the cluster has deleted because it took this process for
-// ended. Client libraries declare their queues again when they reconnect, but not when a consumer is canceled.
+// Closes the connections that own or consume from queues that the cluster deleted during an outage of this
+// node. Client libraries declare their queues again when they reconnect, but not when a consumer is canceled.
 struct CloseSubscribers {
   std::set<QueueId> queues;
   std::set<SessionRef> exclusive_owners;

@@ -52,13 +52,13 @@ struct DivergentQueue {
   // The key of this record in the store's catalog table. Records with different contents have different keys, so a
   // later record never overwrites an earlier one.
   std::string key = {};
-  // The messages may go only to the vhost with both the name `vhost` and the id in `definition`. False if the winner
-  // has never had that vhost, so that an operator must add it.
+  // The messages may go only to the vhost with both the name `vhost` and the id in `definition`. False if the vhost
+  // seems to be new on the losing side; the messages then wait for any vhost of that name.
   bool needs_same_vhost = false;
 
   bool is_divergent(Position position) const;
-  // Returns the name of the vhost in which to republish the messages. If their vhost is gone, another tenant may get
-  // its name, so they wait for a name that an operator adds only to recover them.
+  // Returns the name of the vhost in which to republish the messages. If their vhost was deleted, this is
+  // "deleted-ID-NAME", because the original name may now belong to another tenant.
   std::string target_vhost(const broker::Catalog& catalog) const;
 };
 
