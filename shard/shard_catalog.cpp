@@ -131,9 +131,8 @@ void Shard::execute(const ChangeOwners& action) {
   flow_.check_paused_publishers();
 }
 
-// The former owner republishes what it has accepted under a discarded generation, so that is not sent again.
 void Shard::execute(const CompareGenerations& action) {
-  if (is_discarded(action.former.generations.ids, catalog())) resender_.reject_all();
+  if (is_discarded(action.former.generations.ids, catalog())) resender_.on_generation_discarded();
   flow_.check_paused_publishers();
   reconciler_.execute(action, now_, host_effects());
 }

@@ -222,8 +222,12 @@ void Resender::reject(QueueId queue) {
   if (const ProducerId* producer = producer_ids_.find(queue)) reject_producer(*producer);
 }
 
-void Resender::reject_all() {
-  for (const ProducerId id : producers_where([](const Producer&) { return true; })) reject_producer(id);
+void Resender::on_generation_discarded() {
+  const auto is_republished = [this](const Producer& producer) {
+    const broker::QueueDefinition* queue = catalog_.queue(producer.queue.id);
+    return queue == nullptr || !queue->has_members();
+  };
+  for (const ProducerId id : producers_where(is_republished)) reject_producer(id);
 }
 
 bool Resender::reject_expired(Instant now) {

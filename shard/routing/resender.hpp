@@ -81,10 +81,12 @@ class Resender {
 
   // Sends the held publishes whose queue has a reachable owner again, and rejects those whose wait has ended.
   void review_held(Instant now);
-  // reject() nacks the unanswered publishes to a queue that is missing from a catalog snapshot. reject_all() nacks all
-  // unanswered publishes, after this node has discarded its generation.
+  // Nacks the unanswered publishes to a queue that is missing from a catalog snapshot.
   void reject(QueueId queue);
-  void reject_all();
+  // Call when this node has discarded its generation. Nacks the unanswered publishes to mirrored queues, whose former
+  // owner republishes what it has accepted. A queue with members may have accepted nothing for lack of a majority, so
+  // its publishes are kept for resending.
+  void on_generation_discarded();
   // Rejects the publishes that have timed out. Returns false, without doing anything, before deadline().
   bool reject_expired(Instant now);
   Instant deadline() const { return deadline_; }

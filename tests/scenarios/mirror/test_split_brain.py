@@ -5,8 +5,8 @@ import pytest
 from tests.support.clients import PERSISTENT, confirming
 from tests.support.cluster import SHORT_WAIT
 from tests.support.doctor import find
-from tests.support.mirrored import await_mirrors, await_owner, fill, names, numbered, policy
-from tests.support.network import cut, three_nodes
+from tests.support.mirrored import await_mirrors, await_owner, declared, fill, names, numbered, policy
+from tests.support.network import cut, namespaced_nodes, three_nodes
 from tests.support.splits import await_situation, bodies_of, messages_of, pair, split_won_by
 from tests.support.waiting import wait_for
 
@@ -242,3 +242,18 @@ def test_messages_of_a_deleted_vhost_do_not_reach_a_new_vhost_of_its_name(cluste
     await_contents("deleted-2-shop", ("new", 1), ("old", 2))
     await_contents("added", ("new", 1))
     await_contents("shop", ("old", 1))
+
+
+@pytest.mark.parametrize("owner", ["winner", "loser"])
+def test_publishes_that_wait_for_a_quorum_queue_on_the_losing_side_arrive(cluster, owner):
+    """The publisher uses no confirms, and its connection is closed when its node rejoins."""
+    # The publishes wait for at most this long, which must include the rejoin.
+    winner, loser = declared(namespaced_nodes(cluster, "ab", "cluster_publish_timeout = 8000"))
+    (winner if owner == "winner" else loser).declare(queue="quorum", durable=True, arguments={"x-queue-type": "quorum"})
+    fill(winner, BEFORE, "quorum")
+    publisher = loser.channel()
+    with split_won_by(winner, loser):
+        fill(winner, DURING, "m")
+        for body in DURING:
+            publisher.publish("quorum", body, delivery_mode=2)
+    assert bodies_of(winner, "quorum", len(BEFORE + DURING)) == BEFORE + DURING
