@@ -146,13 +146,6 @@ void CatalogReplica::guard_kept_queues(CatalogActions& actions) {
 
 // ---- the changes of a command ----
 
-namespace {
-
-// Whether the queue's owner, on any node, deletes it when it gives up on the consumers of a cut-off node.
-bool ends_with_consumers(const broker::QueueDefinition& queue) { return queue.auto_delete && !queue.exclusive(); }
-
-}  // namespace
-
 AppliedCommand CatalogReplica::apply(const broker::Command& command) {
   CatalogActions actions;
   Result<broker::CatalogChanges, broker::ClientError> changes = apply_to_catalog(command, actions);
@@ -169,11 +162,13 @@ CloseSubscribers CatalogReplica::lost_queues(const broker::Command& command,
   CloseSubscribers lost;
   const auto* down = std::get_if<broker::NodeDown>(&command);
   const bool ends_self = down != nullptr && down->node == self_ && down->incarnation == incarnation_;
-  if (!ends_self && (!queues_run_ || is_registered())) return lost;
-  for (const broker::Change& change : applied.changes) {
-    const auto* deleted = std::get_if<broker::QueueDeleted>(&change);
-    if (deleted != nullptr && (ends_self || ends_with_consumers(deleted->queue))) lost.add(deleted->queue);
-  }
+  // A queue's owner, on any node, finds it unused when it gives up on the consumers of a cut-off node.
+  const auto* deletion = std::get_if<broker::DeleteOwnedQueue>(&command);
+  const bool is_unused = deletion != nullptr && deletion->cause != broker::DeletionCause::request;
+  if (!ends_self && (!is_unused || !queues_run_ || is_registered())) return lost;
+  for (const broker::Change& change : applied.changes)
+    if (const auto* deleted = std::get_if<broker::QueueDeleted>(&change))
+      lost.add(deleted->queue.ref.id, deleted->queue.exclusive_owner);
   return lost;
 }
 
@@ -394,8 +389,7 @@ CatalogReplica::Former CatalogReplica::describe() const {
   catalog_.for_each_node([&](const broker::NodeDefinition& node) { former.nodes.push_back(node); });
   for (const QueueOwnership& owned : former.queues) {
     const broker::QueueDefinition& queue = *catalog_.queue(owned.queue.id);
-    if ((queue.owner == self_ && !queue.survives_restart()) || ends_with_consumers(queue))
-      former.transient_queues.push_back(queue);
+    if (queue.owner == self_ && queue.exclusive()) former.exclusive_owners.emplace(queue.ref.id, queue.exclusive_owner);
   }
   return former;
 }
@@ -403,8 +397,12 @@ CatalogReplica::Former CatalogReplica::describe() const {
 CloseSubscribers CatalogReplica::lost_queues(const Former& former) const {
   CloseSubscribers lost;
   if (!has_ended(self_) && !was_marked_down(former)) return lost;
-  for (const broker::QueueDefinition& queue : former.transient_queues)
-    if (catalog_.queue(queue.ref.id) == nullptr) lost.add(queue);
+  // A snapshot does not show why a queue was deleted.
+  for (const QueueOwnership& owned : former.queues) {
+    if (catalog_.queue(owned.queue.id) != nullptr) continue;
+    const auto exclusive = former.exclusive_owners.find(owned.queue.id);
+    lost.add(owned.queue.id, exclusive == former.exclusive_owners.end() ? SessionRef() : exclusive->second);
+  }
   return lost;
 }
 

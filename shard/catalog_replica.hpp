@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -116,9 +117,10 @@ struct CloseSubscribers {
   std::set<QueueId> queues;
   std::set<SessionRef> exclusive_owners;
 
-  void add(const broker::QueueDefinition& queue) {
-    queues.insert(queue.ref.id);
-    if (queue.exclusive()) exclusive_owners.insert(queue.exclusive_owner);
+  // `exclusive_owner` is unset if the queue is not exclusive.
+  void add(QueueId queue, const SessionRef& exclusive_owner) {
+    queues.insert(queue);
+    if (exclusive_owner.id) exclusive_owners.insert(exclusive_owner);
   }
 };
 // Closes the connections for which the catalog has a close_reason(), and cancels the consumers that it forbids.
@@ -206,7 +208,7 @@ class CatalogReplica {
     std::vector<broker::NodeDefinition> nodes;
     std::vector<std::uint64_t> generations;
     NodeId partner;
-    std::vector<broker::QueueDefinition> transient_queues;  // queues that an outage of this node can end
+    std::map<QueueId, SessionRef> exclusive_owners;  // of the exclusive queues of this node
   };
 
   // Whether the catalog says that this process is up.
