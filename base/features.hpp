@@ -119,6 +119,12 @@ inline constexpr Feature kQueueControls = {
 inline constexpr Feature kCheckedUserCreation = {"checked_user_creation", 4,
                                                  "of simultaneous requests to create a user, only one succeeds"};
 
+// Without this feature, a consumer with automatic acknowledgements gets a full window at once, because version 0.6.0
+// sends no early window update.
+inline constexpr Feature kSlowStart = {
+    "slow_start", 4,
+    "a new consumer with automatic acknowledgements gets at most 200 messages until its node responds"};
+
 // All features, as list_feature_flags shows them. The rows without a named constant are always enabled, because every
 // peer supports them (kOldestPeerLevel).
 inline constexpr Feature kFeatures[] = {
@@ -153,6 +159,7 @@ inline constexpr Feature kFeatures[] = {
     kPolicyAuthors,
     kQueueControls,
     kCheckedUserCreation,
+    kSlowStart,
 };
 
 // Returns the error message for a node whose feature level is below the committed one, with a suggested fix. `node` is

@@ -111,6 +111,9 @@ inline constexpr std::size_t kPartitionSubscriptionsMax = 32'768;
 // A consumer's window: the bytes of deliveries that a queue may have in flight to it. To bound the total, the consumers
 // of a backlogged session get no more deliveries (decision 57).
 inline constexpr std::int64_t kConsumerWindowBytes = 256 << 10;
+// The number of messages that a consumer with automatic acknowledgements gets before its session's first window update.
+// They are lost if the client has already left. RabbitMQ sends as many.
+inline constexpr std::uint8_t kFirstDeliveriesMax = 200;
 // The extra window that a consumer may borrow while its deliveries wait for another node, and the number of consumers
 // per shard that may borrow at a time.
 inline constexpr std::int64_t kWindowLoanBytes = 1 << 20;

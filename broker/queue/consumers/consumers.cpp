@@ -34,7 +34,7 @@ bool Consumers::can_add(bool exclusive) const {
   return !exclusive || (size_ == 0 && !single_active_);
 }
 
-ConsumerHandle Consumers::add(const Consume& consume) {
+ConsumerHandle Consumers::add(const Consume& consume, bool starts_slowly) {
   WARREN_CHECK(can_add(consume.exclusive), "a consumer is added only if can_add() allows it");
   std::size_t index = entries_.size();
   if (free_entries_.empty()) {
@@ -50,6 +50,7 @@ ConsumerHandle Consumers::add(const Consume& consume) {
   consumer.priority = consume.priority;
   // Deliveries without acks are never unacked, so the prefetch limit does not apply.
   consumer.unacked_max = consume.no_ack || consume.prefetch == 0 ? kNoMaximum : consume.prefetch;
+  if (starts_slowly) consumer.first_deliveries = limits::kFirstDeliveriesMax;
   consumer.no_ack = consume.no_ack;
   consumer.exclusive = consume.exclusive;
   consumer.paused = consume.paused;

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "base/ids.hpp"
@@ -28,6 +29,8 @@ struct QueueConsumer {
   std::uint32_t unacked_max = 0;
   // Property bytes delivered since the last add_window(), in messages for which has_long_properties() is true.
   std::uint32_t long_property_bytes = 0;
+  // How many more deliveries may precede the session's first window update; unset if they are not limited.
+  std::optional<std::uint8_t> first_deliveries = {};
   bool no_ack = false;
   bool exclusive = false;
   bool paused = false;
@@ -38,7 +41,7 @@ struct QueueConsumer {
   // the window.
   bool can_receive() const {
     const bool has_window = window_bytes > 0 && long_property_bytes < limits::kConsumerWindowBytes;
-    return !paused && !is_deferred && has_window && unacked < unacked_max;
+    return !paused && !is_deferred && has_window && unacked < unacked_max && first_deliveries != 0;
   }
   // Charges a delivery to the consumer's flow-control window and unacked count. If the window is used up, borrows extra
   // window from `reserve`, unless that is null.
@@ -51,6 +54,7 @@ struct QueueConsumer {
     if (has_long_properties(message)) [[unlikely]]
       long_property_bytes += static_cast<std::uint32_t>(message.properties().size());
     if (!no_ack) ++unacked;
+    if (first_deliveries) --*first_deliveries;
   }
   // Adds `bytes` to the flow-control window and clears is_deferred. Returns any borrowed window (`loan`) to the reserve
   // once the window is positive without it.
@@ -58,6 +62,7 @@ struct QueueConsumer {
     is_deferred = false;
     long_property_bytes = 0;
     window_bytes += bytes;
+    if (bytes != 0) first_deliveries.reset();
     if (!loan || window_bytes <= limits::kWindowLoanBytes) return;
     window_bytes -= limits::kWindowLoanBytes;
     loan.reset();
@@ -78,8 +83,9 @@ class Consumers {
   std::size_t size() const { return size_; }
   // Whether a new consumer, exclusive or not, can be added without violating a consumer's exclusive access.
   bool can_add(bool exclusive) const;
-  // Adds a consumer and returns its handle, which is never reused. Requires: can_add().
-  ConsumerHandle add(const Consume& consume);
+  // Adds a consumer and returns its handle, which is never reused. `starts_slowly`: it gets only
+  // limits::kFirstDeliveriesMax messages before its first window update. Requires: can_add().
+  ConsumerHandle add(const Consume& consume, bool starts_slowly = false);
   // Removes a consumer, and returns whether it existed. If `cancel` carries no handle, the consumer is found by
   // session, channel and consumer id.
   bool erase(const Cancel& cancel);

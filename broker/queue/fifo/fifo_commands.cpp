@@ -159,7 +159,10 @@ void FifoQueue::on(const Consume& consume, const Now& now, QueueEffects& effects
     effects.events.push_back({consume.session, ConsumeRefused{messages_.ref(), consume.channel, consume.consumer}});
     return;
   }
-  const ConsumerHandle handle = consumers_->add(consume);
+  // Without a backlog, the limit would only expire or drop the messages of a burst.
+  const bool starts_slowly =
+      consume.no_ack && ready_count() > limits::kFirstDeliveriesMax && effects.feature_level >= kSlowStart.level;
+  const ConsumerHandle handle = consumers_->add(consume, starts_slowly);
   if (use_ != nullptr) use_->add_consumer(consume.session.node);
   effects.events.push_back({consume.session, ConsumeOk{messages_.ref(), consume.channel, consume.consumer, handle}});
   for (DeliveryRule* rule : rules())

@@ -58,6 +58,9 @@ struct ChannelConsumer {
   // The consumer has subscribed with its deliveries paused, and send_window_updates() has not resumed it yet.
   bool starts_paused = false;
   bool is_announced = false;  // the event consumer.created was emitted, so consumer.deleted must follow
+  // Counts down the deliveries until the first window update is due. Unset once it was sent, or if the queue needs none
+  // (limits::kFirstDeliveriesMax).
+  std::optional<std::uint8_t> until_first_update = {};
   // The number of deliveries that the consumer may receive in its current turn of the shared prefetch limit.
   std::uint32_t granted = 0;
   std::uint32_t received = 0;          // the number of deliveries received in the current turn

@@ -38,6 +38,7 @@ void reset_consumer(MethodContext& ctx, ChannelConsumer& consumer, const QueueDe
   consumer.handle = {};
   consumer.awaits_owner = false;
   consumer.unreported_bytes = 0;
+  if (consumer.no_ack) consumer.until_first_update = limits::kFirstDeliveriesMax / 2;
   consumer.starts_paused = !consumer.stream && must_start_paused(ctx, consumer);
   if (consumer.starts_paused) ctx.request_window_update(consumer);
 }

@@ -111,7 +111,9 @@ void write_delivery(MethodContext& ctx, ChannelConsumer& consumer, const Deliver
   if (is_traced(ctx)) [[unlikely]]
     trace_delivery(ctx, message, delivery.queue.id, delivery.redelivered);
   consumer.unreported_bytes += delivery_window_bytes(message);
-  if (consumer.unreported_bytes >= kWindowUpdateBytesMin || has_long_properties(message))
+  if (consumer.until_first_update > 0) --*consumer.until_first_update;
+  if (consumer.unreported_bytes >= kWindowUpdateBytesMin || has_long_properties(message) ||
+      consumer.until_first_update == 0)
     ctx.request_window_update(consumer);
 }
 
@@ -165,8 +167,9 @@ bool send_window_updates(MethodContext& ctx) {
     if (std::exchange(consumer->starts_paused, false) && !consumer->paused && !channel.is_close_waiting)
       ctx.send(consumer->queue, Pause{consumer->handle, false});
     // With no bytes, the consumer has resubscribed since, and has a full window.
-    if (consumer->unreported_bytes != 0)
-      ctx.send(consumer->queue, WindowUpdate{consumer->handle, std::exchange(consumer->unreported_bytes, 0)});
+    if (consumer->unreported_bytes == 0) return true;
+    consumer->until_first_update.reset();
+    ctx.send(consumer->queue, WindowUpdate{consumer->handle, std::exchange(consumer->unreported_bytes, 0)});
     return true;
   });
   return channel.due_consumers.empty();

@@ -179,12 +179,13 @@ def test_subscribers_reconnect_when_a_long_outage_has_cost_their_queues(cluster)
     worker.expect_bodies(b"job")
 
 
-@pytest.mark.parametrize("queue", ["mirrored", "remote"])
+@pytest.mark.parametrize("queue", ["mirrored", "remote", "expiring"])
 def test_subscribers_reconnect_when_an_outage_has_auto_deleted_their_queue(cluster, queue):
-    """The majority deletes an auto-delete queue whose only consumer is cut off. That consumer's node closes it."""
+    """The majority deletes an auto-delete or expiring queue whose only consumer is cut off. That consumer's node closes it."""
     a, b, c = three_nodes(cluster, "net_ticktime = 2")
     b.ctl("set_policy", "ha", "^mirrored$", '{"ha-mode":"all"}')
-    (a if queue == "mirrored" else b).declare(queue=queue, auto_delete=True)
+    ending = {"arguments": {"x-expires": 3000}} if queue == "expiring" else {"auto_delete": True}
+    (a if queue == "mirrored" else b).declare(queue=queue, **ending)
     subscriber = a.channel()
     subscriber.consume(queue)
     if queue == "mirrored":
@@ -209,3 +210,31 @@ def test_a_resent_publish_does_not_overtake_one_from_before_the_queue_had_mirror
         await_owner(a, a)
     wait_for(lambda: a.channel().ready("m") == len(bodies), 30, "all publishes arrive")
     assert drained(a) == bodies
+
+
+def test_new_consumer_without_acks_gets_a_whole_burst_that_cannot_wait(cluster):
+    node = cluster.node("a").start()
+    channel = node.channel()
+    channel.call("queue.declare", queue="live", arguments={"x-message-ttl": 0})
+    channel.call("basic.consume", queue="live", no_ack=True)
+    node.freeze()
+    for _ in range(500):
+        channel.publish("live", b"x")
+    node.thaw()
+    channel.expect_bodies(*[b"x"] * 500)
+
+
+def test_consumer_without_acks_that_leaves_before_the_owner_answers_takes_few_messages(cluster):
+    a, b = cluster.form("disc", "disc")
+    b.declare(queue="backlog")
+    publisher = confirming(b.channel())
+    for _ in range(5000):
+        publisher.publish("backlog", b"x")
+    publisher.outcomes(5000)
+    consumer = a.channel()
+    b.freeze()
+    consumer.send("basic.consume", queue="backlog", no_ack=True)
+    consumer.connection.close_socket()
+    wait_for(lambda: "client unexpectedly closed TCP connection" in a.log(), what="the node notices that the client has left")
+    b.thaw()
+    assert a.channel().ready("backlog") >= 5000 - 200

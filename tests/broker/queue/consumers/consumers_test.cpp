@@ -128,6 +128,16 @@ TEST_CASE("a consumer's window can be exceeded by one delivery only") {
   CHECK(consumers.next());
 }
 
+TEST_CASE("a consumer that starts slowly gets only its first deliveries until its session reports bytes") {
+  Consumers consumers(false);
+  const ConsumerHandle handle = consumers.add({kConsumerSession, kChannel, ConsumerId(1), "", {}, 0, 0, true}, true);
+  CHECK(deliver(consumers, limits::kFirstDeliveriesMax).back() == 1);
+  consumers.add_window(handle, 0);
+  CHECK_FALSE(consumers.next());
+  consumers.add_window(handle, 1);
+  CHECK(deliver(consumers, 2 * limits::kFirstDeliveriesMax).back() == 1);
+}
+
 TEST_CASE("exclusive consumers and single-active queues limit which consumers can be added") {
   Consumers consumers(false);
   CHECK(consumers.can_add(true));
