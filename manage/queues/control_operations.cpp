@@ -6,6 +6,7 @@
 
 #include "broker/catalog/assignment/partitions.hpp"
 #include "broker/catalog/control_commands.hpp"
+#include "broker/catalog/owners.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/http/responses.hpp"
 #include "manage/http/routes.hpp"
@@ -33,7 +34,7 @@ JsonList pause_warnings(const broker::QueueDefinition& queue, const broker::Cata
     warn(fmt::format("{} at its length limit of {} bytes", overflow, *settings.max_length_bytes));
   if (settings.expires_ms && !queue.is_partition())
     warn(fmt::format("expires with its messages if it is unused for {} ms", *settings.expires_ms));
-  if (queue.auto_delete || queue.exclusive()) warn("is deleted with its messages when its consumers disconnect");
+  if (queue.auto_delete || queue.exclusive()) warn("loses its messages when its consumers disconnect");
   return warnings;
 }
 
@@ -48,11 +49,7 @@ RequestStep set_paused(const JsonMap& arguments, const AdminContext& context) {
   if (const broker::CheckError error = broker::check_pausable(context.catalog, queue))
     return AdminResult(invalid_argument(error->text));
   JsonList warnings = kIsPaused ? pause_warnings(queue, context.catalog) : JsonList();
-  bool is_reachable = true;
-  broker::for_each_partition(context.catalog, queue, [&](const broker::QueueDefinition& one) {
-    is_reachable &= context.catalog.node_reachable(one.owner);
-  });
-  if (!is_reachable)
+  if (!broker::are_owners_reachable(context.catalog, queue))
     warnings.emplace_back(
         fmt::format("a node that owns queue '{}' is unreachable; it applies the change when it returns", queue.name));
   const auto since_s = static_cast<std::uint64_t>(kIsPaused ? std::max<WallSeconds>(context.now_s, 1) : 0);

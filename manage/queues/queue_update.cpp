@@ -13,6 +13,7 @@
 #include "base/text/words.hpp"
 #include "broker/access/topic_permissions.hpp"
 #include "broker/catalog/control_commands.hpp"
+#include "broker/catalog/owners.hpp"
 #include "broker/queue/arguments.hpp"
 #include "broker/queue/control_arguments.hpp"
 #include "broker/queue/former_arguments.hpp"
@@ -136,6 +137,8 @@ void add_warnings(const QueueDefinition& next, const broker::Catalog& catalog, Q
   effect.warnings = effect.settings.lost_protections();
   add_dead_letter_warnings(next, effect);
   add_retry_warnings(next, effect);
+  if (!broker::are_owners_reachable(catalog, next))
+    effect.warnings.emplace_back("keeps its former arguments on an unreachable node until that node returns");
   if (const auto policy = catalog.policy_of(next.ref.id)) add_policy_warnings(next, policy->settings, effect);
 }
 

@@ -165,3 +165,12 @@ def test_exports_and_backups_keep_the_controls(cluster):
     check()
     restore(a, cluster.directory / "backup").start()
     check()
+
+
+def test_an_update_warns_if_the_owner_is_unreachable(cluster):
+    a, _, c = cluster.form("disc", "disc", "disc")
+    c.declare(queue="q", durable=True)
+    c.kill()
+    wait_for(lambda: a.running() == "ab", what="the owner is marked down")
+    (warning,) = json.loads(update(a, "--formatter", "json", "q", {"x-delivery-rate": 5}))["warnings"]
+    assert "keeps its former arguments on an unreachable node" in warning
