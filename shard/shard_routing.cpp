@@ -64,7 +64,7 @@ bool Shard::route_all() {
   for (const broker::DeletionResult& result : std::exchange(pending_.deletion_results, {}))
     queues_.on_deletion_result(result, host_effects());
   for (broker::CatalogProposal& proposal : std::exchange(pending_.proposals, {}))
-    control_->propose(std::move(proposal));
+    if (!queues_.postpone(proposal, now_, host_effects())) control_->propose(std::move(proposal));
   return true;
 }
 

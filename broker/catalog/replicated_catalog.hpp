@@ -222,6 +222,10 @@ class ReplicatedCatalog {
   void for_each_queue(VhostId vhost, Visit&& visit) const {
     topology_.for_each_queue(vhost, [&](const QueueRecord& queue) { visit(queue.definition); });
   }
+  template <class Visit>
+  void for_each_exclusive_queue(const SessionRef& owner, Visit&& visit) const {
+    topology_.for_each_exclusive_queue(owner, [&](const QueueRecord& queue) { visit(queue.definition); });
+  }
   // Visits the vhost's queues, including hidden partitions and the queues of delayed exchanges.
   template <class Visit>
   void for_each_queue_and_partition(VhostId vhost, Visit&& visit) const {

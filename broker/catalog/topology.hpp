@@ -70,6 +70,11 @@ class Topology {
     if (const Names* names = names_of(vhost)) names->queues.for_each(visit);
   }
   template <class Visit>
+  void for_each_exclusive_queue(const SessionRef& session, Visit&& visit) const {
+    if (const ExclusiveOwner* owner = exclusive_owner(session))
+      for (const QueueRecord& queue : owner->queues) visit(queue);
+  }
+  template <class Visit>
   void for_each_hidden_partition(VhostId vhost, Visit&& visit) const {
     if (const Names* names = names_of(vhost)) names->hidden.for_each(visit);
   }

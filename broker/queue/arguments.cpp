@@ -202,7 +202,6 @@ QueueSettings settings_of(const QueueDefinition& definition, const Table* policy
   settings.is_paused = definition.is_paused();
   settings.auto_delete = definition.auto_delete;
   settings.has_members = definition.has_members();
-  settings.exclusive = definition.exclusive();
   settings.durable = definition.durable && !definition.exclusive();
   if (definition.is_delayed()) {
     settings.max_length = delayed_limit(definition.arguments, policy);

@@ -132,6 +132,8 @@ class Queue {
   // or null if there are none. The pointer is valid until end_batch(), take_contents() or on_deleted(). After the
   // service has changed them, end_batch() must follow.
   virtual DeadMessages* dead_messages() const { return nullptr; }
+  // Whether a deletion would now lose dead letters, because they, or messages that are due to die, are paged out.
+  virtual bool would_lose_dead_letters() const { return false; }
   // Moves the dead messages out, so that they outlive the queue. Only on_deleted() may follow.
   virtual std::unique_ptr<DeadMessages> take_dead_messages() { return nullptr; }
 

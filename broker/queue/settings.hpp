@@ -76,7 +76,6 @@ struct QueueSettings {
   Overflow overflow = Overflow::drop_head;
   bool single_active_consumer = false;
   bool auto_delete = false;  // the auto-delete flag of queue.declare
-  bool exclusive = false;    // the queue is deleted when its connection closes
   bool durable = false;      // durable and not exclusive: persistent messages survive a restart
   // Whether the queue replicates to fixed members and confirms by majority; see QueueDefinition.
   bool has_members = false;

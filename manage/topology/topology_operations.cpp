@@ -5,6 +5,7 @@
 
 #include "amqp/json_values.hpp"
 #include "base/limits.hpp"
+#include "broker/session/checks/deletion.hpp"
 #include "broker/session/checks/placement.hpp"
 #include "manage/core/operation_table.hpp"
 #include "manage/http/responses.hpp"
@@ -137,8 +138,10 @@ RequestStep delete_queue(const JsonMap& arguments, const AdminContext& context) 
   if (queue == nullptr) return AdminResult(AdminError{"No such queue was found", kUnavailable, "not_found", {}});
   const bool if_empty = flag_of(arguments, "if_empty");
   const bool if_unused = flag_of(arguments, "if_unused");
-  // An operator can delete a queue whose owner does not respond.
-  if (context.user->is_operator() && !if_empty && !if_unused) return propose(broker::DeleteQueue{queue->ref.id});
+  // An operator can delete a queue whose owner does not respond, and another connection's exclusive queue.
+  const bool must_ask_owner = if_empty || if_unused ||
+                              (!queue->exclusive() && broker::session::can_await_dead_letters(context.catalog, *queue));
+  if (context.user->is_operator() && !must_ask_owner) return propose(broker::DeleteQueue{queue->ref.id});
   return run_deletion(amqp::QueueDelete{.queue = queue->name, .if_unused = if_unused, .if_empty = if_empty},
                       queue->name, arguments);
 }

@@ -47,7 +47,6 @@ SourcePtr Sources::follow(const LocalQueue& queue, broker::QueuePhase phase, Ins
   const std::size_t limit = thresholds_.dead_record_bytes;
   status.is_full = records_.must_give_way(source->vhost, limit) &&
                    source->record_bytes > std::max(kRecordBytesMin, limit / of_queues_.size());
-  status.may_end_soon = queue.is_exclusive || phase == broker::QueuePhase::deleting;
   if (source->late_copies == 0) status.late_target = {};
   const bool is_stuck = dead->has_parked() || status.late_target;
   status.stuck_since = is_stuck ? std::min(status.stuck_since, now) : kNever;

@@ -7,7 +7,7 @@
 
 #include "broker/catalog/assignment/members.hpp"
 #include "broker/catalog/assignment/partitions.hpp"
-#include "broker/queue/arguments.hpp"
+#include "broker/catalog/effective_settings.hpp"
 
 namespace warren::shard {
 namespace {
@@ -25,11 +25,6 @@ constexpr Instant kSlowRetry_ms = 30'000;
 constexpr Instant kDeclareRetry_ms = 1000;
 // Sequence numbers begin with the time, so that a late confirm for a former process confirms nothing.
 constexpr int kSequenceTimeShift = 20;
-
-broker::QueueSettings effective_settings(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
-  const broker::PolicyList::EffectivePolicyPtr policy = catalog.policy_of(queue.ref.id);
-  return broker::settings_of(queue, policy ? &policy->settings : nullptr);
-}
 
 // A queue without a length limit is never full, so its rejections come from a congested link or a failover.
 Instant retry_delay_ms(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {

@@ -135,6 +135,15 @@ broker::DeletionCause QueueDeletions::on_deleted(QueueId queue, std::uint64_t me
   return deletion->cause;
 }
 
+void QueueDeletions::on_drain_abandoned(QueueId id) {
+  const broker::QueueDefinition* queue = catalog_.queue(id);
+  if (queue == nullptr) return;
+  log_.emplace_back(fmt::format("{}: the deletion no longer waits for the dead letter target, which is full, "
+                                "unavailable or too slow; it drops the dead letters that are on disk",
+                                broker::describe_queue(queue->name, catalog_.vhost(queue->vhost)->name)),
+                    LogLevel::warning, LogCategory::queue);
+}
+
 void QueueDeletions::forget_cause(QueueId queue) {
   Deletion* deletion = running_.find(queue);
   if (deletion == nullptr) return;

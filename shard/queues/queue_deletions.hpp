@@ -1,8 +1,9 @@
 // Deletes queues of this shard: at a client's request, or because they are unused (decision 71).
 //
-// The owner decides, proposes the deletion in its epoch, and gets the result. A queue is in one of three states:
+// The owner decides, proposes the deletion in its epoch, and gets the result. A queue is in one of four states:
 //
 //   serving    it has no entry here
+//   draining   the queue passes on its dead letters before it sees a client's request (DeadLetterDrains)
 //   deleting   the deletion is proposed. The queue keeps its messages and consumers, but publishes and requests wait
 //              at its gate, so that nothing is confirmed that the deletion would take with it. If the controller
 //              refuses, they go to the queue, which is serving again
@@ -29,6 +30,7 @@
 #include "broker/queue/effects.hpp"
 #include "broker/queue/proposals.hpp"
 #include "broker/session/session_messages.hpp"
+#include "shard/queues/dead_letter_drains.hpp"
 
 namespace warren::shard {
 
@@ -40,15 +42,22 @@ struct DeletionEffects {
 
 class QueueDeletions {
  public:
-  // Requires: the catalog outlives this.
-  QueueDeletions(const broker::Catalog& catalog, NodeId self, ShardIndex shard)
-      : catalog_(catalog), self_{{}, self, shard} {}
+  // A drain takes at most half of `wait_limit_ms`, so that the gate refuses nothing because of it. Requires: the
+  // catalog outlives this.
+  QueueDeletions(const broker::Catalog& catalog, NodeId self, ShardIndex shard,
+                 Instant wait_limit_ms = broker::timeouts::kDefaultWaitLimit_ms)
+      : catalog_(catalog), self_{{}, self, shard}, drains_(wait_limit_ms / 2) {}
 
   bool empty() const { return running_.empty() && agreements_.empty(); }
-  // Whether the queue's clients must wait for the controller: this shard has proposed the queue's deletion or, for a
+  // Whether the queue's clients must wait: the queue is draining, or this shard has proposed its deletion or, for a
   // partition, a veto that would stop the deletion of the whole partitioned queue.
-  bool contains(QueueId queue) const { return running_.contains(queue); }
-  bool is_in_doubt(QueueId queue) const { return contains(queue) && running_.find(queue)->is_in_doubt; }
+  bool contains(QueueId queue) const { return running_.contains(queue) || drains_.contains(queue); }
+  bool is_in_doubt(QueueId queue) const { return running_.contains(queue) && running_.find(queue)->is_in_doubt; }
+
+  DeadLetterDrains& drains() { return drains_; }
+  const DeadLetterDrains& drains() const { return drains_; }
+  // Logs that the queue's deletion goes ahead although it loses dead letters.
+  void on_drain_abandoned(QueueId queue);
 
   // Proposes the queue's deletion to the controller, unless one is already in progress. Either way, the reply to the
   // request waits for the result. A partition only agrees to the deletion, and replies immediately. A conditional
@@ -104,6 +113,7 @@ class QueueDeletions {
   SessionRef self_;  // this node and shard
   FlatMap<QueueId, Deletion> running_;
   FlatMap<QueueId, Agreement> agreements_;  // each partition's agreement to a deletion; some may have ended
+  DeadLetterDrains drains_;
   LogLines log_;
 };
 

@@ -64,18 +64,6 @@ bool may_request_deletion(const broker::AddressedCommand& addressed) {
          std::holds_alternative<broker::Cancel>(addressed.command);
 }
 
-broker::RemovalReason reason_of_deletion(broker::DeletionCause cause) {
-  if (cause == broker::DeletionCause::expiry) return broker::RemovalReason::queue_expired;
-  if (cause == broker::DeletionCause::auto_delete) return broker::RemovalReason::queue_auto_deleted;
-  return broker::RemovalReason::queue_deleted;
-}
-
-bool has_messages(const broker::QueueMessages& contents) {
-  const broker::MemoryUse memory = contents.memory();
-  return memory.ready_bytes + memory.unacked_bytes != 0 ||
-         (contents.chunks() != nullptr && !contents.chunks()->empty());
-}
-
 // Returns whether end_batch has work. `replicator`: null if the queue has no mirrors.
 bool apply_peer_change(const PeerEvent& change, broker::Queue& queue, mirror::Replicator* replicator,
                        broker::QueueEffects& out) {
@@ -177,47 +165,6 @@ void QueueHost::apply_policy(LocalQueue& hosted, const Now& now, HostEffects eff
   check_preferred_owner(hosted, now);
 }
 
-void QueueHost::on_deleted(QueueId id, HostEffects effects) {
-  elections_.forget_promotion(id);
-  mirrors_.drop(id, effects.of_mirrors(), divergent_.reserved(id));
-  const OpenQueue hosted = open(id, effects);
-  const bool had_messages = hosted && has_messages(hosted->paged.messages);
-  const broker::QueueStats stats = hosted ? hosted->queue->stats() : broker::QueueStats();
-  const std::uint64_t messages = hosted ? stats.ready + stats.unacked - dead_letters_.adopt(*hosted) : 0;
-  const bool is_proposed_here = deletions_.contains(id);
-  const broker::DeletionCause cause = deletions_.on_deleted(id, messages);
-  if (!hosted) return;
-  ++statistics_.host_counts().deleted;
-  const bool ends_with_connection = hosted->is_exclusive && !is_proposed_here;
-  removals_.record(reason_of_deletion(ends_with_connection ? broker::DeletionCause::auto_delete : cause), id, messages);
-  // If the deletion is discarded with its generation, the queue returns with the same id. A restart must not find these
-  // messages then.
-  if (hosted->is_durable && had_messages)
-    effects.wal.removed_below(id, hosted->paged.messages.meta().next_position, divergent_.reserved(id));
-  if (hosted->is_durable && hosted->replica.version.epoch) effects.wal.version(id, broker::kDroppedReplica);
-  broker::QueueEffects out = hosted.last_effects();
-  hosted->queue->on_deleted(out);
-  if (hosted->replicator != nullptr) hosted->replicator->release_all(effects.session_events);
-  erase(*hosted, effects);
-}
-
-void QueueHost::start_deletions(HostEffects effects) {
-  for (broker::DeletionRequest& request : std::exchange(deletion_requests_, {})) {
-    // Commands that wait for a transfer may use the queue. No request with a reply gets past them, and an unused queue
-    // asks again.
-    if (transfers_.has_begun(request.queue.id)) continue;
-    transfers_.end(request.queue.id);
-    deletions_.start(std::move(request), effects.of_deletions());
-  }
-}
-
-void QueueHost::on_deletion_result(const broker::DeletionResult& result, HostEffects effects) {
-  const OpenQueue hosted = open(result.queue.id, effects);
-  if (!hosted) return deletions_.on_result(result, effects.of_deletions());
-  // A CancelOk must follow the deliveries that still wait for the mirrors.
-  deletions_.on_result(result, {hosted.begin_input().events, effects.proposals});
-}
-
 std::span<const NodeId> QueueHost::away_nodes() {
   list_nodes();
   return away_nodes_;
@@ -243,6 +190,7 @@ void QueueHost::list_nodes() {
 
 void QueueHost::erase(LocalQueue& hosted, const HostEffects& effects) {
   transfers_.end(hosted.ref.id);
+  deletions_.drains().forget(hosted.ref.id, effects.proposals);
   elections_.end_election(hosted);
   gate_.end(hosted.ref.id, effects.of_gate());
   paging_.lists().remove(hosted.paged);
@@ -316,7 +264,10 @@ bool QueueHost::step(std::span<broker::AddressedCommand> commands, const Now& no
   // A deletion must begin before the queue gets the next command.
   while (!commands.empty()) {
     const auto request = std::ranges::find_if(commands, may_request_deletion);
-    const auto end = request == commands.end() ? request : request + 1;
+    // The commands before it run first, because they may create dead letters for which a deletion must wait.
+    const auto end = request == commands.begin() ? request + 1 : request;
+    if (const auto* deletion = std::get_if<broker::Delete>(&commands.front().command))
+      drain_before(*deletion, *hosted, now);
     run_commands(hosted, {commands.begin(), end}, now, effects);
     commands = {end, commands.end()};
   }
@@ -390,11 +341,15 @@ void QueueHost::end_batch(const Now& now, Rng& rng, HostEffects effects) {
     const broker::OwnerProposals proposals(effects.proposals);
     out.proposals = &proposals;
     if (hosted->has_members) out.running_nodes = running_nodes();
+    const bool is_draining = deletions_.drains().contains(id);
+    const broker::DeadMessages* dead = is_draining ? hosted->queue->dead_messages() : nullptr;
+    const std::size_t finished = dead == nullptr ? 0 : dead->finished();
     hosted->queue->end_batch(now, out);
     if (!deletion_requests_.empty()) start_deletions(effects);
-    update_gate(*hosted, now, effects);
     statistics_.end_call(hosted->traffic, *hosted->queue);
     dead_letters_.on_batch_ended(*hosted, phase_of(*hosted, out.majority));
+    if (is_draining) step_drain(*hosted, finished, now, effects);
+    update_gate(*hosted, now, effects);
     finish_replication(*hosted, out.majority, now, effects);
     if (transfers_.contains(id)) {
       transfers_.step(hosted->ref, hosted->replicator.get(), now, proposals);
@@ -465,7 +420,7 @@ void QueueHost::apply_peer_changes(LocalQueue& hosted, HostEffects effects) {
 Instant QueueHost::deadline_of(const LocalQueue& hosted) const {
   Instant deadline = hosted.queue->next_deadline();
   if (deadline != kNever && is_at_rest(phase_of(hosted))) deadline = kNever;
-  deadline = std::min(deadline, gate_.deadline(hosted.ref.id));
+  deadline = std::min({deadline, gate_.deadline(hosted.ref.id), deletions_.drains().deadline(hosted.ref.id)});
   if (hosted.replicator != nullptr) deadline = std::min(deadline, hosted.replicator->deadline());
   if (hosted.candidate() != nullptr) deadline = std::min(deadline, hosted.candidate()->deadline());
   if (hosted.release() != nullptr) deadline = std::min(deadline, hosted.release()->deadline());

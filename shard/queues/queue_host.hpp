@@ -65,7 +65,7 @@ class QueueHost {
         mirrors_(catalog, paging_.lists()),
         divergent_(paging_.lists()),
         transfers_(catalog),
-        deletions_(catalog, self, shard),
+        deletions_(catalog, self, shard, wait_limit_ms),
         window_reserve_(self),
         catch_up_budget_(thresholds.catch_up_bytes),
         elections_({catalog, storage, mirrors_, divergent_, gate_, deletions_, removals_, last_replication_id_,
@@ -119,12 +119,6 @@ class QueueHost {
   void sweep_queues(SweepScope scope, const Now& now, HostEffects effects);
   // Like sweep_queues() after a change of policies, but may leave out the queues of other vhosts.
   void sweep_vhost(VhostId vhost, const Now& now, HostEffects effects);
-  // The queue was deleted: cancels its consumers and drops its contents.
-  void on_deleted(QueueId id, HostEffects effects);
-  // Handles the controller's answer to a deletion that one of this shard's queues has proposed. end_batch() must
-  // follow.
-  void on_deletion_result(const broker::DeletionResult& result, HostEffects effects);
-  QueueDeletions& deletions() { return deletions_; }
 
   // Delivers commands to their queue, dropping those that were valid only in an earlier epoch. Returns false if this
   // shard does not own the queue. Requires: all commands are for the same queue.
@@ -158,6 +152,18 @@ class QueueHost {
   void on_peer_absent(NodeId node, const Now& now, HostEffects effects);
   // Tells the queues that the process of an absent node has ended, so its consumers cannot return.
   void on_node_ended(NodeId node, const Now& now, HostEffects effects);
+
+  // ---- deletions (queue_host_deletions.cpp) ----
+
+  // The queue was deleted: cancels its consumers and drops its contents.
+  void on_deleted(QueueId id, HostEffects effects);
+  // Handles the controller's answer to a deletion that one of this shard's queues has proposed. end_batch() must
+  // follow.
+  void on_deletion_result(const broker::DeletionResult& result, HostEffects effects);
+  // Takes the proposal, and returns true, if it would delete exclusive queues that must first pass on their dead
+  // letters. It then reappears in HostEffects::proposals. end_batch() must follow.
+  bool postpone(broker::CatalogProposal& proposal, const Now& now, HostEffects effects);
+  QueueDeletions& deletions() { return deletions_; }
 
   // ---- mirrors (queue_host_replication.cpp) ----
 
@@ -370,6 +376,10 @@ class QueueHost {
   void run_commands(const OpenQueue& hosted, std::span<broker::AddressedCommand> commands, const Now& now,
                     HostEffects effects);
   void start_deletions(HostEffects effects);
+  void drain_before(const broker::Delete& request, LocalQueue& hosted, const Now& now);
+  // Starts a drain if a deletion must wait for dead letters. Returns whether the queue is draining.
+  bool drain(LocalQueue& hosted, const Now& now);
+  void step_drain(const LocalQueue& hosted, std::size_t finished, const Now& now, const HostEffects& effects);
   void make_persistent(std::span<broker::AddressedCommand> commands);
 
   // The nodes that are cut off from this node at present, but whose consumers may resubscribe later.

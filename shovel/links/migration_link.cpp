@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "amqp/reply_codes.hpp"
-#include "broker/queue/arguments.hpp"
+#include "broker/catalog/effective_settings.hpp"
 #include "broker/queue/control_arguments.hpp"
 #include "broker/queue/queue_types.hpp"
 #include "shovel/close_cause.hpp"
@@ -36,11 +36,6 @@ constexpr std::string_view kStalledReason =
 // The offset of a copied message in the stream that it came from.
 constexpr std::string_view kSourceOffset = "x-source-offset";
 constexpr std::string_view kStreamOffset = "x-stream-offset";
-
-broker::QueueSettings effective_settings(const broker::Catalog& catalog, const broker::QueueDefinition& queue) {
-  const broker::PolicyList::EffectivePolicyPtr policy = catalog.policy_of(queue.ref.id);
-  return broker::settings_of(queue, policy ? &policy->settings : nullptr);
-}
 
 class MigrationLink final : public Link {
  public:

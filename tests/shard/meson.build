@@ -22,6 +22,7 @@ shard_tests = files(
   'queues/confirmed_publisher_test.cpp',
   'dead_letters/dead_letter_service_test.cpp',
   'queues/ownership_test.cpp',
+  'queues/dead_letter_drains_test.cpp',
   'queues/queue_deletions_test.cpp',
   'queues/queue_gate_test.cpp',
   'queues/queue_host_replication_test.cpp',

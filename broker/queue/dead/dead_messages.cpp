@@ -72,8 +72,8 @@ bool DeadMessages::is_behind() const {
 }
 
 bool DeadMessages::counts_as_unacked() const {
-  return status.may_end_soon || (status.stuck_since == kNever && UpcomingDead::is_scattered(waiting_) &&
-                                 waiting_.front().reason == DeathReason::rejected);
+  return status.stuck_since == kNever && UpcomingDead::is_scattered(waiting_) &&
+         waiting_.front().reason == DeathReason::rejected;
 }
 
 DeadBodies::Surplus DeadMessages::page_out(std::size_t bytes_max, std::size_t kept_bytes) {

@@ -46,6 +46,10 @@ class DeadMessages {
   std::uint64_t body_bytes() const { return body_bytes_; }
   std::size_t waiting() const { return waiting_.size(); }
   std::size_t parked_for(QueueId target) const;
+  // Whether a message is not in memory. A purged or corrupt one counts until the service has reached it.
+  bool has_paged_out() const { return bodies_.count() < size_; }
+  // The number of messages that take_finished() would remove.
+  std::size_t finished() const { return finished_.size(); }
   bool has_parked() const { return !parked_.empty(); }
   const std::map<QueueId, DeadList>& parked() const { return parked_; }
   // The bookkeeping memory, which paging cannot free. routed_record_bytes() covers only the messages that have been
@@ -57,9 +61,8 @@ class DeadMessages {
 
   // The dead-letter service's view of the queue.
   struct Status {
-    bool is_full = false;  // the bookkeeping memory exceeds its limit, so the queue should avoid more dead messages
-    bool may_end_soon = false;     // the queue may be deleted, which loses the messages that are paged out
-    QueueId late_target = {};      // a target queue that has not answered a dead letter in time, if any
+    bool is_full = false;      // the bookkeeping memory exceeds its limit, so the queue should avoid more dead messages
+    QueueId late_target = {};  // a target queue that has not answered a dead letter in time, if any
     Instant stuck_since = kNever;  // since when a message has been parked, or overdue for its target's answer
   };
   Status status;
@@ -89,8 +92,8 @@ class DeadMessages {
   // them.
   bool is_behind() const;
   // Whether the dead messages count toward the larger paging threshold for unacked messages, instead of the threshold
-  // for ready messages. They do while paging them out could lose them, and while messages that were rejected out of
-  // order are being dead-lettered, because reading those back is slow.
+  // for ready messages. They do while messages that were rejected out of order are being dead-lettered, because reading
+  // those back is slow.
   bool counts_as_unacked() const;
   // Selects about `bytes_max` of messages to page out, as DeadBodies::page_out() does. The first `kept_bytes` of the
   // waiting messages stay in memory.

@@ -27,14 +27,4 @@ void DeadLettering::count(const FifoMessages& messages, DeathReason reason, bool
   effects.record_removal(removal_reason(reason), messages.ref().id);
 }
 
-bool DeadLettering::is_behind(const FifoMessages& messages) const {
-  if (!has_target_) return false;
-  if (messages.dead() != nullptr) return true;
-  for (std::size_t number = 0; number < messages.ready().level_count(); ++number)
-    if (const PriorityLevel& priority = messages.ready().priority(static_cast<Priority>(number));
-        priority.hides_deadline() && !priority.is_evicted())
-      return true;
-  return false;
-}
-
 }  // namespace warren::broker

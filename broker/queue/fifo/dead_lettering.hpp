@@ -23,9 +23,6 @@ class DeadLettering {
   void discard(FifoMessages& messages, QueuedMessage queued, DeathReason reason, QueueEffects& effects) const;
   // Dead-letters or drops a rejected message that is paged out.
   void reject_paged(FifoMessages& messages, const UnackedMessage& rejected, QueueEffects& effects) const;
-  // Whether dead or possibly expired messages are still waiting to be dead-lettered. The queue must postpone
-  // auto-delete and expiry meanwhile, or these messages would be lost.
-  bool is_behind(const FifoMessages& messages) const;
 
  private:
   void count(const FifoMessages& messages, DeathReason reason, bool is_stored, QueueEffects& effects) const;

@@ -26,8 +26,7 @@ class FifoMessages final : public QueueMessages {
       : QueueMessages(ref),
         next_position_(first_position(ref.epoch)),
         ready_(settings.max_priority),
-        durable_(settings.durable),
-        keeps_delivered_(settings.exclusive) {}
+        durable_(settings.durable) {}
 
   ReadyMessages& ready() { return ready_; }
   const ReadyMessages& ready() const { return ready_; }
@@ -133,6 +132,8 @@ class FifoMessages final : public QueueMessages {
   // evicted.
   enum class Demand : std::uint8_t { none, next_message, all_levels };
   void set_demand(Demand demand) { demand_ = demand; }
+  // Whether the first message of a priority is still to be read from the store, and may have expired.
+  bool may_hide_expired() const;
   // Allows evicted priorities to load their first message again, for example because the settings changed.
   void end_evictions();
   struct ReadAhead {
@@ -160,8 +161,7 @@ class FifoMessages final : public QueueMessages {
   }
   const SenderTable* senders() const override { return storage_ == nullptr ? nullptr : storage_->senders(); }
   KeyTable* keys() const override { return storage_ == nullptr ? nullptr : storage_->keys(); }
-  // Returns the memory in use. Requeued and dead messages count as ready. If the queue may be deleted soon, its dead
-  // messages count as unacked instead, so that they are paged out later.
+  // Returns the memory in use. Requeued and dead messages count as ready, but see DeadMessages::counts_as_unacked().
   MemoryUse memory() const override;
   std::size_t page_out(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                        std::vector<ChunkWrite>& writes) override;
@@ -229,9 +229,6 @@ class FifoMessages final : public QueueMessages {
   Position repeated_end_ = 1;
   std::uint64_t memory_bytes_ = 0;  // footprints of the messages in memory, except for dead ones
   bool durable_;
-  // Whether unacked and dead messages stay in memory when a chunk that contains them has been written. True for an
-  // exclusive queue until memory is short, because its deletion loses the dead messages that are paged out.
-  bool keeps_delivered_;
   bool mirrored_ = false;  // whether the queue writes records for mirrors
   bool consumed_ = false;
   Demand demand_ = Demand::none;

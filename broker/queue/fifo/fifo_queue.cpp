@@ -194,7 +194,14 @@ Instant FifoQueue::deletion_due() const {
 }
 
 bool FifoQueue::must_be_kept(const Now& now, const QueueEffects& effects) const {
-  return now.instant_ms < effects.is_kept_until || dead_lettering_.is_behind(messages_);
+  const bool has_dead_letters = dead_lettering_.has_target() && messages_.dead() != nullptr;
+  return now.instant_ms < effects.is_kept_until || has_dead_letters || would_lose_dead_letters();
+}
+
+bool FifoQueue::would_lose_dead_letters() const {
+  if (const DeadMessages* dead = messages_.dead(); dead != nullptr && dead->has_paged_out()) return true;
+  if (!dead_lettering_.has_target() || messages_.ready().empty()) return false;
+  return messages_.may_hide_expired() || (limits_ != nullptr && is_over_limit());
 }
 
 // The queue decides this at the end of a batch and not when its timer is due. After a pause of the process, commands

@@ -49,6 +49,7 @@ class FifoQueue final : public Queue {
   void await_consumers(std::span<const NodeId> nodes, const Now& now) override;
   void count_unacked(std::map<SessionRef, std::uint64_t>& counts) const override;
   DeadMessages* dead_messages() const override { return messages_.dead(); }
+  bool would_lose_dead_letters() const override;
   std::unique_ptr<DeadMessages> take_dead_messages() override { return messages_.take_dead(); }
 
   FifoMessages& messages() override { return messages_; }

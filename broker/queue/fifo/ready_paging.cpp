@@ -103,6 +103,14 @@ std::size_t FifoMessages::evict_stored(Priority at, const Now& now, std::vector<
   return taken;
 }
 
+bool FifoMessages::may_hide_expired() const {
+  for (std::size_t number = 0; number < ready_.level_count(); ++number)
+    if (const PriorityLevel& priority = ready_.priority(static_cast<Priority>(number));
+        priority.hides_deadline() && !priority.is_evicted())
+      return true;
+  return false;
+}
+
 void FifoMessages::end_evictions() {
   for (std::size_t number = 0; number < ready_.level_count(); ++number)
     ready_.priority(static_cast<Priority>(number)).end_eviction();
@@ -131,7 +139,7 @@ void FifoMessages::on_chunk_written(Priority priority, Position chunk) {
   ready_.priority(priority).on_chunk_written(chunk);
   memory_bytes_ -= hot_before - ready_.priority(priority).in_memory().bytes;
   drop_stored(priority, chunk);
-  if (dead_ != nullptr && !keeps_delivered_) dead_->bodies().on_chunk_written(priority, chunk);
+  if (dead_ != nullptr) dead_->bodies().on_chunk_written(priority, chunk);
 }
 
 bool FifoMessages::request_chunks(const ReadAhead& ahead, std::vector<ChunkRequest>& loads) {

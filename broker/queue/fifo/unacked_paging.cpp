@@ -18,10 +18,8 @@ std::size_t FifoMessages::requeued_front_bytes() const { return consumed_ ? kReq
 
 std::size_t FifoMessages::page_out_unacked(std::size_t bytes_max, std::size_t chunk_bytes, const Now& now,
                                            std::vector<ChunkWrite>& writes) {
-  keeps_delivered_ = false;
   const bool has_dead = dead_ != nullptr && dead_->counts_as_unacked();
-  const std::size_t kept_bytes = has_dead && !dead_->status.may_end_soon ? chunk_bytes : 0;
-  std::size_t taken = has_dead ? page_out_dead(bytes_max, kept_bytes, chunk_bytes, now, writes) : 0;
+  std::size_t taken = has_dead ? page_out_dead(bytes_max, chunk_bytes, chunk_bytes, now, writes) : 0;
   while (taken < bytes_max && unacked_.has_in_memory()) {
     const UnackedMessages::Span span = unacked_.next_in_memory(chunk_bytes);
     const std::size_t more = page_out_range(span.first, span.last, chunk_bytes, now, writes);
@@ -82,7 +80,7 @@ template <class MayLeave>
 std::size_t FifoMessages::drop_from_memory(Position first, Position last, MayLeave&& may_leave) {
   std::size_t taken = unacked_.page_out(first, last, [&](const QueuedMessage& queued) {
     const Priority priority = priority_of(queued);
-    if (!may_leave(priority, queued) || keeps_delivered_) return std::optional<Priority>();
+    if (!may_leave(priority, queued)) return std::optional<Priority>();
     // If another owner reads the chunk, only this record shows that the message was delivered.
     storage().on_delivered(priority, queued.position, needs_wal(*queued.message));
     return std::optional(priority);

@@ -9,6 +9,7 @@
 #include "broker/queue/queue_types.hpp"
 #include "broker/queue/string_arguments.hpp"
 #include "broker/session/channel/stream_consumers.hpp"
+#include "broker/session/checks/deletion.hpp"
 #include "broker/session/checks/placement.hpp"
 #include "broker/session/checks/route_targets.hpp"
 #include "broker/session/methods/access.hpp"
@@ -104,8 +105,11 @@ MethodError delete_partitioned(MethodContext& ctx, const amqp::QueueDelete& meth
     ctx.channel.deleted_message_count = totals->ready;
   }
   const Delete request{ctx.session.self, ctx.channel.ref, method.if_unused, method.if_empty};
-  const std::optional<std::uint64_t> agreed_under = has_condition ? collect_agreements(ctx, queue, request) : 0;
-  return agreed_under ? propose_deletion(ctx, queue, *agreed_under) : MethodError();
+  // A partition agrees only after it has passed on its dead letters.
+  const bool must_ask =
+      has_condition || (can_await_dead_letters(ctx.step.catalog, queue) && !check_all_owners_up(ctx, queue));
+  const std::optional<std::uint64_t> agreed_under = must_ask ? collect_agreements(ctx, queue, request) : 0;
+  return agreed_under ? propose_deletion(ctx, queue, has_condition ? *agreed_under : 0) : MethodError();
 }
 
 // Declaring the direct reply-to queue checks whether its consumer exists.

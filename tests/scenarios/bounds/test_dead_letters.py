@@ -13,6 +13,7 @@ from tests.support.unhealthy_disk import UnhealthyDisks
 from tests.support.waiting import wait_for
 
 COUNT, BODY = 500, bytes(100_000)  # many times what one step publishes
+TO_DEAD = {"x-dead-letter-exchange": "", "x-dead-letter-routing-key": "dead"}
 
 
 @pytest.mark.parametrize("fsync_ms", [0, 20, 50, 80])
@@ -23,8 +24,7 @@ def test_dead_letters_outlive_their_exclusive_queue(cluster, fsync_ms):
     node = cluster.node("a").start()
     node.declare(queue="dead", durable=True)
     channel = node.channel()
-    to_dead = {"x-dead-letter-exchange": "", "x-dead-letter-routing-key": "dead"}
-    call(channel, "queue.declare", queue="source", exclusive=True, arguments=to_dead)
+    call(channel, "queue.declare", queue="source", exclusive=True, arguments=TO_DEAD)
     disks.set(node.process.pid, fsync_ms)
     for _ in range(COUNT):
         channel.publish("source", BODY)
@@ -42,13 +42,67 @@ def test_dead_letters_outlive_their_exclusive_queue(cluster, fsync_ms):
     wait_for(lambda: count_of(observer, "dead") == COUNT, what="all dead letters have arrived")
 
 
+def reject_backlog(cluster, dead_arguments, **declaration):
+    """Returns a node, and a channel that has just rejected far more messages than the node keeps in memory."""
+    node = cluster.node("a", *cluster.configured("vm_memory_high_watermark.absolute = 100MB")).start()
+    node.declare(queue="dead", durable=True, arguments=dead_arguments)
+    channel = confirming(node, {})
+    call(channel, "queue.declare", queue="source", **declaration)
+    for _ in range(COUNT):
+        publish(channel, BODY, "source")
+    call(channel, "basic.consume", queue="source")
+    for _ in range(COUNT):
+        channel.expect("basic.deliver")
+    channel.send("basic.nack", delivery_tag=COUNT, multiple=True, requeue=False)
+    return node, channel
+
+
+@pytest.mark.parametrize("kind", ["classic", "quorum", "exclusive", "partitioned", "warrenctl"])
+def test_a_deletion_waits_for_dead_letters_on_disk(cluster, kind):
+    if kind == "exclusive":
+        node, channel = reject_backlog(cluster, {}, exclusive=True, arguments=TO_DEAD)
+        channel.connection.close()
+    elif kind == "warrenctl":
+        node, channel = reject_backlog(cluster, {}, durable=True, arguments=TO_DEAD)
+        call(channel, "queue.declare", queue="source", passive=True)
+        node.ctl("delete_queue", "source")
+    else:
+        more = {"x-partitions": 3} if kind == "partitioned" else {"x-queue-type": kind}
+        node, channel = reject_backlog(cluster, {}, durable=True, arguments=TO_DEAD | more)
+        channel.send("queue.delete", queue="source")
+    observer = confirming(node, {})
+    wait_for(lambda: count_of(observer, "dead") == COUNT, what="all dead letters have arrived")
+    wait_for(lambda: node.queues() == ["dead"], what="the queue is deleted")
+
+
+def test_a_deletion_waits_for_a_paused_target(cluster):
+    a, _, c = cluster.form("disc", "disc", "disc", options=cluster.configured("vm_memory_high_watermark.absolute = 100MB"))
+    c.declare(queue="dead", durable=True)
+    channel = confirming(a, {})
+    call(channel, "queue.declare", queue="source", durable=True, arguments=TO_DEAD | {"x-max-length": 1})
+    c.freeze()
+    for _ in range(COUNT + 1):
+        publish(channel, BODY, "source")
+    channel.send("queue.delete", queue="source")
+    time.sleep(5)  # longer than a deletion waits for a full target
+    c.thaw()
+    channel.expect("queue.delete-ok", PATIENCE_S)
+    wait_for(lambda: count_of(channel, "dead") == COUNT, what="all dead letters have arrived")
+
+
+def test_a_full_target_does_not_prevent_a_deletion(cluster):
+    node, channel = reject_backlog(cluster, {"x-max-length": 1, "x-overflow": "reject-publish"}, durable=True, arguments=TO_DEAD)
+    channel.send("queue.delete", queue="source")
+    channel.expect("queue.delete-ok", 10)
+    assert "the deletion no longer waits for the dead letter target" in node.log()
+
+
 @pytest.mark.parametrize("is_declared_again", [False, True])
 def test_an_auto_delete_queue_outlasts_the_messages_that_its_consumer_has_rejected(cluster, is_declared_again):
     node = cluster.node("a", *cluster.configured("vm_memory_high_watermark.absolute = 100MB")).start()
     node.declare(queue="dead", durable=True)
     channel = confirming(node, {})
-    to_dead = {"x-dead-letter-exchange": "", "x-dead-letter-routing-key": "dead"}
-    call(channel, "queue.declare", queue="source", durable=True, auto_delete=True, arguments=to_dead)
+    call(channel, "queue.declare", queue="source", durable=True, auto_delete=True, arguments=TO_DEAD)
     for _ in range(COUNT):
         publish(channel, BODY, "source")
     call(channel, "basic.consume", queue="source", consumer_tag="last")
@@ -57,7 +111,7 @@ def test_an_auto_delete_queue_outlasts_the_messages_that_its_consumer_has_reject
     channel.send("basic.nack", delivery_tag=COUNT, multiple=True, requeue=False)
     call(channel, "basic.cancel", consumer_tag="last")
     if is_declared_again:
-        call(channel, "queue.declare", queue="source", durable=True, auto_delete=True, arguments=to_dead)
+        call(channel, "queue.declare", queue="source", durable=True, auto_delete=True, arguments=TO_DEAD)
         call(channel, "queue.declare", queue="timer", arguments={"x-expires": 4000})  # beyond the next check for a deletion
     wait_for(lambda: count_of(channel, "dead") == COUNT, what="all dead letters have arrived")
     wait_for(lambda: sorted(node.queues()) == ["dead"] + ["source"] * is_declared_again, what="the unused queue is deleted")

@@ -112,21 +112,6 @@ TEST_CASE("rejected messages are loaded before they are dead-lettered, in the or
   CHECK(paged.lost_messages == 0);
 }
 
-TEST_CASE("an exclusive queue keeps delivered messages in memory when an earlier write of them finishes") {
-  QueueSettings settings = dead_lettering_settings();
-  settings.exclusive = true;
-  QueueFixture f(settings);
-  f.consume(1);
-  for (const char* key : {"a", "b"}) f.publish(key);
-  f.ack(1, 1, AckOutcome::rejected);
-  std::vector<ChunkWrite> writes;
-  f.queue.messages().flush_to_chunks(1, 2, 1 << 20, 1 << 20, f.now, writes);
-  REQUIRE(writes.size() == 1);
-  f.queue.messages().on_chunk_written(0, writes[0].key.first);
-  f.ack(2, 2, AckOutcome::rejected);
-  CHECK(f.take_dead_letters() == "a:rejected b:rejected");
-}
-
 TEST_CASE("rejected messages without a dead-letter exchange are dropped without being loaded") {
   PagedOutFixture paged(5);
   paged.ack(1, 5, AckOutcome::rejected);

@@ -26,7 +26,7 @@ OverloadWork::OverloadWork(World& world, std::uint64_t seed)
     plan.ceilings.window_bytes = 2048 << rng_.below(3);
     plan.ceilings.own_credit_bytes = std::min<std::int64_t>(plan.ceilings.own_credit_bytes, 2048);
   }
-  if (kind_ != Kind::full_disk && rng_.one_in(2)) return;
+  if (kind_ != Kind::full_disk && kind_ != Kind::deleted_source && rng_.one_in(2)) return;
   plan.ceilings.ready_bytes = 1000 + rng_.below(8000);
   plan.ceilings.unacked_bytes = 1000 + rng_.below(8000);
   plan.node.chunk_bytes = 500 + rng_.below(4000);
@@ -44,6 +44,7 @@ void OverloadWork::run() {
     case Kind::message_job: return run_message_job();
     case Kind::backup: return run_backup();
     case Kind::long_replay: return run_long_replay();
+    case Kind::deleted_source: return run_deleted_source();
   }
 }
 

@@ -27,9 +27,10 @@ class OverloadWork : private Script {
     memory_alarm,
     message_job,
     backup,
-    long_replay
+    long_replay,
+    deleted_source
   };
-  static constexpr std::uint64_t kKinds = 7;
+  static constexpr std::uint64_t kKinds = 8;
 
   // scenarios.cpp
   void run_stuck_target();
@@ -39,6 +40,7 @@ class OverloadWork : private Script {
   void run_message_job();
   void run_backup();
   void run_long_replay();
+  void run_deleted_source();
   // Flips a bit in a message of one replica of the queue, as faulty RAM does, unless no replica has one in memory.
   void damage_replica(QueueId queue);
   // Connects a worker that holds unacked messages of a queue on the first node.

@@ -91,6 +91,39 @@ void OverloadWork::run_stuck_target() {
     sim.fail("dead letters for a target that does not reject them keep their order", "one has overtaken another");
 }
 
+// A client deletes a queue right after pushing many messages out of it. The target may have room for only a few.
+void OverloadWork::run_deleted_source() {
+  constexpr std::int64_t kLength = 10;
+  SimContext& sim = world_.sim_;
+  ++world_.checks_.counts["deleted dead-letter sources"];
+  const bool is_target_full = rng_.one_in(4);
+  amqp::Table limit;
+  if (is_target_full) {
+    limit.set("x-max-length", kLength);
+    limit.set("x-overflow", "reject-publish");
+  }
+  declare("target", any_node(), std::move(limit));
+  amqp::Table dropping;
+  dropping.set("x-max-length", kLength);
+  dropping.set("x-dead-letter-exchange", "amq.fanout");
+  const MemberIndex owner = any_node();
+  declare("source", owner, std::move(dropping));
+  bind("amq.fanout", "target", "");
+  ScriptedClient& client = connect("client", owner);
+  ScriptedClient& consumer = connect("consumer", any_node());
+  if (sim.failed()) return;
+
+  const std::size_t count = 200 + rng_.below(400);
+  client.publish({"source", count, rng_.below(1000)});
+  if (!expect_confirms(kLosesNothing, kRecoversWithin, client)) return;
+  client.remove("source");
+  if (!expect(
+          kEndsWithCause, kLongFault + kServedWithin, [&] { return !id_of("source"); }, "the queue is not deleted"))
+    return;
+  consumer.consume("target");
+  expect_messages(kLosesNothing, kRecoversWithin, consumer, is_target_full ? kLength : count - kLength);
+}
+
 // A message does not fit on the disk. Once consumers have emptied the queue, the node must accept publishes again.
 void OverloadWork::run_full_disk() {
   SimContext& sim = world_.sim_;
