@@ -104,8 +104,9 @@ void store_in_history(MethodContext& ctx, const MessageRef& message, std::span<c
   for (const ExchangeId exchange : exchanges) ctx.step.history.push_back({exchange, message, ctx.session.self});
 }
 
-void count_publish(MethodContext& ctx, const Message& message, std::size_t queues, MessageCounter unroutable,
-                   Tracked<MessageCounts>& exchange) {
+// Without the attribute, GCC calls it out of line, which adds 1% to the instructions of a small message.
+[[gnu::always_inline]] inline void count_publish(MethodContext& ctx, const Message& message, std::size_t queues,
+                                                 MessageCounter unroutable, Tracked<MessageCounts>& exchange) {
   ctx.count(&MessageCounts::publish);
   ctx.note_use();
   if (exchange.interval() != ctx.step.counts.interval()) [[unlikely]]

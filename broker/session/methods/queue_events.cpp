@@ -51,6 +51,19 @@ std::string_view without_broker_headers(MethodContext& ctx, const Message& messa
   return message.properties();
 }
 
+// Out of line, so that delivered_properties() is small enough to be inlined into each delivery.
+[[gnu::noinline]] std::string_view rewritten_properties(MethodContext& ctx, const Message& message, CounterKind kind,
+                                                        std::uint64_t counter) {
+  std::string_view properties = message.properties();
+  if (kind != CounterKind::none) {
+    ctx.step.properties.clear();
+    amqp::copy_with_header(properties, kind == CounterKind::delivery_count ? "x-delivery-count" : "x-stream-offset",
+                           static_cast<std::int64_t>(counter), ctx.step.properties);
+    properties = ctx.step.properties.view();
+  }
+  return fits_in_frame(ctx.session, properties) ? properties : without_broker_headers(ctx, message, properties);
+}
+
 // A delivery of an older epoch. The new owner delivers the message again, unless it needed no ack: then the mirrors
 // may have removed it, and this is its last copy. The flag says that it may be a repeat, or out of order.
 void on_late_delivery(MethodContext& ctx, ChannelConsumer& consumer, Delivery& delivery) {
@@ -79,14 +92,9 @@ void on_delivery(MethodContext& ctx, Delivery& delivery) {
 
 std::string_view delivered_properties(MethodContext& ctx, const Message& message, CounterKind kind,
                                       std::uint64_t counter) {
-  std::string_view properties = message.properties();
-  if (kind != CounterKind::none) [[unlikely]] {
-    ctx.step.properties.clear();
-    amqp::copy_with_header(properties, kind == CounterKind::delivery_count ? "x-delivery-count" : "x-stream-offset",
-                           static_cast<std::int64_t>(counter), ctx.step.properties);
-    properties = ctx.step.properties.view();
-  }
-  return fits_in_frame(ctx.session, properties) ? properties : without_broker_headers(ctx, message, properties);
+  if (kind == CounterKind::none && fits_in_frame(ctx.session, message.properties())) [[likely]]
+    return message.properties();
+  return rewritten_properties(ctx, message, kind, counter);
 }
 
 void write_delivery(MethodContext& ctx, ChannelConsumer& consumer, const Delivery& delivery) {
