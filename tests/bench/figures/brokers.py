@@ -9,6 +9,7 @@ import shutil
 import socket
 import subprocess
 import tempfile
+import textwrap
 import time
 
 from tests.support.paths import BUILD, CACHE
@@ -26,7 +27,8 @@ def output_of(*command, **options):
         list(map(str, command)), capture_output=True, text=True, timeout=RUN_TIMEOUT_S, check=False, **options
     )
     if done.returncode != 0:
-        raise RuntimeError(f"{' '.join(done.args)}: {done.stderr.strip() or done.returncode}")
+        shown = textwrap.shorten(" ".join(done.args), 400)
+        raise RuntimeError(f"{shown}: {done.stderr.strip() or done.returncode}\n{done.stdout[-2000:]}")
     return done.stdout
 
 
