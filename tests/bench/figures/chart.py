@@ -34,9 +34,10 @@ line{stroke:#3d444d}.ahead{fill:#4493f8}.behind{fill:#f0883e}}"""
 
 
 def results():
-    """Returns the unit, Warren's median, RabbitMQ's median and their ratio, by benchmark."""
+    """Returns the unit, Warren's median, the median of RabbitMQ 3.13.7 and their ratio, by benchmark."""
     section = (ROOT / "docs/figures.md").read_text().partition(f"\n## {SECTION}\n")[2].partition("\n#")[0]
-    rows = re.findall(r"^\| ([^|]*) \| ([^|]*) \|" + r" ([\d,.]+)[^|]*\|" * 3, section, re.MULTILINE)
+    text, number, ignored = r" ([^|]*) \|", r" ([\d,.]+)[^|]*\|", r"[^|]*\|"
+    rows = re.findall(r"^\|" + text * 2 + number * 2 + ignored + number, section, re.MULTILINE)
     return {name: (unit, *(float(value.replace(",", "")) for value in values)) for name, unit, *values in rows}
 
 
