@@ -106,7 +106,7 @@ def continuous():
         build("build-tools", "release", "warren-perf warren-logdump tests/bench/bench-stages"),
         Step("build-asan", f"tools/build asan fuzz-replays {' '.join(UNIT_PROGRAMS)}", "build", ("install-clang",), 3600),
         live("clients", f"{PYTEST} tests/clients --ignore tests/clients/test_pika.py --ignore {OPENAPI_TOOLS}", clients),
-        scenarios("partitions", clients, operators),
+        scenarios("partitions", clients, operators, "build-tools"),
         scenarios("registry", "install-registry"),
         scenarios("operators", operators),
         scenarios("shovels", operators, options=f"--ignore {SHOVELS_REFERENCE}"),

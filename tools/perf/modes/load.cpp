@@ -21,7 +21,10 @@ constexpr std::uint64_t kUnlimited = std::numeric_limits<std::uint64_t>::max();
 constexpr std::uint64_t kProgressEvery_ns = 1'000'000'000;
 // Longest sleep. Then publishers that had to wait are checked again.
 constexpr std::uint64_t kSleepMax_ns = 10'000'000;
-// If the number of deliveries is unknown, draining ends after this time without progress.
+// Consumers ack their incomplete batches after this time without a delivery. A partitioned queue may be waiting for
+// those acks before it serves another consumer.
+constexpr std::uint64_t kAckAfterIdle_ns = 100'000'000;
+// If the number of deliveries is unknown, draining ends after this time without progress, unless messages are missing.
 constexpr std::uint64_t kDrainIdleTimeout_ns = 1'000'000'000;
 
 // The messages of the client with the fewest, divided by the average: 1 is fair.
@@ -164,6 +167,10 @@ void Load::advance(std::uint64_t now_ns) {
     from_ = take_sample(plan_, counters_, now_ns);
   }
   if (now_ns - last_printed_.at_ns >= kProgressEvery_ns) print_progress(now_ns);
+  if (now_ns > last_delivery_ns_ + kAckAfterIdle_ns && all_acked_ns_ < last_delivery_ns_) {
+    for (auto& consumer : consumers_) consumer->finish();
+    all_acked_ns_ = now_ns;
+  }
   if (phase_ == Phase::measuring) {
     const bool done = plan_.count != 0 ? all_published() : now_ns >= from_.at_ns + as_ns(plan_.duration_s);
     if (done) end_measuring(now_ns);
@@ -212,7 +219,9 @@ void Load::drain(std::uint64_t now_ns) {
     progress_ = progress;
     progress_ns_ = now_ns;
   }
-  const bool is_idle = answered && now_ns - progress_ns_ > kDrainIdleTimeout_ns && !expected_deliveries();
+  // A broker that only pauses must not be accused of a loss.
+  const bool is_idle = answered && now_ns - progress_ns_ > kDrainIdleTimeout_ns && !expected_deliveries() &&
+                       (plan_.allow_loss || count_lost() == 0);
   const bool stuck = now_ns - progress_ns_ > as_ns(plan_.drain_s);
   if (!(answered && all_arrived()) && !is_idle && !stuck) return;
   drained_ = !stuck;

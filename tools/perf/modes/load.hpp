@@ -66,6 +66,7 @@ class Load {
   std::uint64_t progress_ = 0;  // the count of deliveries and confirms when draining last made progress
   std::uint64_t progress_ns_ = 0;
   std::uint64_t last_delivery_ns_ = 0;
+  std::uint64_t all_acked_ns_ = 0;  // when the consumers last acked their incomplete batches
   bool drained_ = true;
 };
 
