@@ -47,6 +47,7 @@ cluster_tests = files(
   'netsplit/partial_netsplit_test.cpp',
   'netsplit/pause_rule_test.cpp',
   'netsplit/recovery_triggers_test.cpp',
+  'placement/layout_test.cpp',
   'placement/planner_test.cpp',
   'peer_protocol_test.cpp',
   'raft/commit_rule_test.cpp',

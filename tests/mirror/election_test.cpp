@@ -234,6 +234,15 @@ TEST_CASE_FIXTURE(Candidate, "a damaged winner merges the intact replica, and a 
   CHECK(election.merge_sources() == std::vector<MergeSource>{{kSecond, broker::PositionSet::all_from(50)}, {kThird}});
 }
 
+TEST_CASE_FIXTURE(Candidate, "a damaged winner merges a replica that has messages but no version") {
+  own = copy_at(10, Trust::damaged);
+  VersionResponse without_version{{broker::kDroppedReplica, Trust::damaged}};
+  without_version.known_end = 50;
+  election.on(kSecond, copy_at(9, Trust::damaged));
+  REQUIRE(answer(kThird, without_version) == Outcome::won_with_damage);
+  CHECK(election.merge_sources() == std::vector<MergeSource>{{kSecond}, {kThird}});
+}
+
 TEST_CASE_FIXTURE(Candidate,
                   "a winner waits briefly for a replica that has missed an earlier election, and merges it") {
   queue.retained.edit().unmerged = {{kThird, {{Epoch(1), 4}}, {7, 9}}};

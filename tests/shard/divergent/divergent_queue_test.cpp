@@ -80,6 +80,15 @@ TEST_CASE_FIXTURE(ForkFixture, "the epochs of all discarded generations are dive
   CHECK_FALSE(found[0].is_divergent(next_in(peer)));
 }
 
+TEST_CASE_FIXTURE(ForkFixture, "a mirror keeps the divergent messages of its replica too") {
+  catalog.start_generation({kLocalNode, 77});
+  apply(broker::NodeUp{kPeerNode, 8, "h", 1, {}, kFeatureLevel});
+  const QueueId mirrored = host_queue("mirrored", kPeerNode);
+  REQUIRE(catalog.queue(mirrored)->mirrored_by(kLocalNode));
+  peer.start_generation({kPeerNode, 88});
+  CHECK(std::ranges::count(follow_peer(), mirrored, [](const auto& one) { return one.definition.ref.id; }) == 1);
+}
+
 TEST_CASE_FIXTURE(ForkFixture, "the record of a later partition does not replace that of an earlier one") {
   const Epoch stored(1000);
   catalog.start_generation({kLocalNode, 77});

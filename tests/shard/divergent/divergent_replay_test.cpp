@@ -176,6 +176,18 @@ TEST_CASE_FIXTURE(ReplayFixture, "a replay continues as soon as its queue is dec
   CHECK(publish() == Keys{"1"});
 }
 
+TEST_CASE_FIXTURE(ReplayFixture, "a replay declares an expiring queue before it publishes to it") {
+  broker::PolicyDefinition policy;
+  policy.name = "ha";
+  policy.pattern = ".*";
+  policy.definition.set("expires", std::int64_t{1000});
+  apply(broker::SetPolicy{"/", policy});
+  hold("q", 1);
+  replay.step(now, sent, effects);
+  REQUIRE(sent.size() == 2);
+  CHECK(std::get<broker::Inspect>(sent.front().command).declared);
+}
+
 TEST_CASE_FIXTURE(ReplayFixture, "a queue whose arguments an older version has not stored is left to its application") {
   hold("new", 1, true);
   held->queue.definition.lacks_arguments = true;

@@ -202,7 +202,7 @@ void SplitWatch::check_deleted_queues(const Member& member, const shard::Shard& 
                                 !former.generations.contains(deletion.lineage.back());
       const auto ready = former.ready.find(deletion.id);
       if (!is_of_winner || deletion.at >= nodes_[member.index].log_since || ready == former.ready.end()) continue;
-      const bool is_restored = shard.catalog().queue(deletion.id) != nullptr;
+      const bool is_restored = history_.last_restore != kNotYet && shard.catalog().queue(deletion.id) != nullptr;
       if (!is_restored && kept[deletion.id] < ready->second)
         return sim_.fail("the loser keeps its messages of a queue that the winner has deleted",
                          "{} keeps {} of {} in {}", member.identity.name, kept[deletion.id], ready->second,
