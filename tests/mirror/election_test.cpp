@@ -234,12 +234,12 @@ TEST_CASE_FIXTURE(Candidate, "a damaged winner merges the intact replica, and a 
   CHECK(election.merge_sources() == std::vector<MergeSource>{{kSecond, broker::PositionSet::all_from(50)}, {kThird}});
 }
 
-TEST_CASE_FIXTURE(Candidate, "a damaged winner merges a replica that has messages but no version") {
+TEST_CASE_FIXTURE(Candidate, "a damaged winner merges a replica from a discarded generation") {
   own = copy_at(10, Trust::damaged);
-  VersionResponse without_version{{broker::kDroppedReplica, Trust::damaged}};
-  without_version.known_end = 50;
+  VersionResponse discarded = copy_at(3, Trust::unverified, 9);
+  discarded.known_end = 50;
   election.on(kSecond, copy_at(9, Trust::damaged));
-  REQUIRE(answer(kThird, without_version) == Outcome::won_with_damage);
+  REQUIRE(answer(kThird, discarded) == Outcome::won_with_damage);
   CHECK(election.merge_sources() == std::vector<MergeSource>{{kSecond}, {kThird}});
 }
 

@@ -11,15 +11,15 @@ using shard::testing::kPeerNode;
 using shard::testing::MirroredHostFixture;
 
 TEST_CASE_FIXTURE(MirroredHostFixture, "a rebalance skips a queue with a mirror that its policy does not name") {
+  const QueueId id = host_queue("q");
+  const broker::QueueDefinition& queue = *catalog.queue(id);
+  apply(broker::SetInSync{id, queue.ref.epoch, queue.mirrors_version, kPeerNode, true});
   broker::PolicyDefinition policy;
   policy.name = "ha";
   policy.pattern = ".*";
   policy.definition.set("ha-mode", "nodes");
-  policy.definition.set("ha-params", amqp::Array{{amqp::Value("b@h")}});
+  policy.definition.set("ha-params", amqp::Array{amqp::Value("b@h")});
   apply(broker::SetPolicy{"/", policy});
-  const QueueId id = host_queue("q");
-  const broker::QueueDefinition& queue = *catalog.queue(id);
-  apply(broker::SetInSync{id, queue.ref.epoch, queue.mirrors_version, kPeerNode, true});
   apply(broker::SetNodeHealth{kLocalNode, 7, broker::NodeHealth::failed_disk});
   REQUIRE(queue.mirrored_by(kLocalNode));
 
